@@ -52,7 +52,7 @@ import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
 import { createSiteChecksFeature } from './features/siteChecks/index.ts'
 import { createStacksFeature } from './features/stacks/index.ts'
-import { createComposeProjectsFeature } from './features/composeProjects/index.ts'
+import { createComposeProjectsFeature, prepareConversion } from './features/composeProjects/index.ts'
 import { createShareLocationsFeature } from './features/shareLocations/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createFilesFeature } from './features/files/index.ts'
@@ -156,6 +156,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
     profiles: storage.profiles,
+    prepareReplacement: prepareConversion(core),
     scaledByLoad: (id) => lateAutomation.get().scaledByLoad(id),
     freeDisk: async (id, signal) => {
       const nodes = await metrics.metrics.latestOfNodes(id, signal)
@@ -315,7 +316,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createNetworksFeature(core),
     createLogsFeature(core),
     createExposureFeature(core, { operations: () => operations.operations.list() }),
-    createComposeProjectsFeature(core),
+    createComposeProjectsFeature(core, stacks),
     createDatabasesFeature(),
     createRebuildFeature(core, {
       tools: previewTools,

@@ -7,6 +7,8 @@ import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { isStackStopped, isStopped } from '../model/swarm/stoppedService.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
+import { toComposeCommand } from '../compose/composeCommand.ts'
+import { projectStart } from '../model/swarm/runningProject.ts'
 
 const onStack = labelsFor('stack')
 const onProject = labelsFor('project')
@@ -170,6 +172,8 @@ export const projectDown = describeAction(
     kind: z.literal('compose.down'),
     project: stackName,
     held: z.string().min(1).optional(),
+    /** A node ID. Defaults to the connected host. */
+    node: z.string().min(1).optional(),
     volumes: z.boolean().default(false),
   }),
   {
@@ -177,6 +181,21 @@ export const projectDown = describeAction(
     labels: ({ project }) => onProject(project, `Stopping ${project}`, 'docker compose down'),
     commands: ({ project, volumes }) => [
       shellLine(['docker', 'compose', '-p', project, 'down', ...(volumes ? ['-v'] : [])]),
+    ],
+  },
+)
+
+/** The undo of a deploy that replaced a Compose project. Removes the stack, and runs `docker compose up` on the node. */
+export const restoreProject = describeAction(
+  projectStart.extend({ kind: z.literal('compose.restore'), stack: stackName, node: z.string().min(1) }),
+  {
+    role: 'admin',
+    verb: () => 'Restore',
+    labels: ({ project, stack }) =>
+      onStack(stack, `Returning ${project} to Compose`, 'replace with its Compose project'),
+    commands: (action) => [
+      shellLine(['docker', 'stack', 'rm', action.stack]),
+      toComposeCommand(action, ['up', '-d']),
     ],
   },
 )
@@ -190,4 +209,5 @@ export const stackDescriptions = [
   removeStack,
   projectUp,
   projectDown,
+  restoreProject,
 ] as const

@@ -45,10 +45,10 @@ it('gives each method these rules', () => {
       heartbeat.get heartbeat.set heartbeat.remove heartbeat.test
     admin:
       nodeUpdates.check stacks.readFolder templates.addCatalogue templates.refreshCatalogue
-      templates.removeCatalogue sites.configure alerts.addChannel alerts.changeChannel
-      alerts.removeChannel alerts.setQuietHours alerts.findTelegramChats swarm.joinToken
-      swarm.unlockKey swarm.keepUnlockKey swarm.readBackup swarm.removeBackup people.add
-      people.revoke
+      templates.removeCatalogue sites.configure standalone.readProject alerts.addChannel
+      alerts.changeChannel alerts.removeChannel alerts.setQuietHours alerts.findTelegramChats
+      swarm.joinToken swarm.unlockKey swarm.keepUnlockKey swarm.readBackup swarm.removeBackup
+      people.add people.revoke
     operator, all of the clusters:
       registries.logIn backups.files backups.download
     operator, any stack:
@@ -125,11 +125,11 @@ it('gives each method these rules', () => {
       nodeUpdates.list nodeUpdates.get stacks.historySettings apps.list apps.commits apps.offers
       apps.builds apps.buildLog apps.errors apps.ask apps.dns sites.settings previews.offers
       previews.report previews.shares webhooks.get standalone.compose standalone.projects
-      standalone.ps standalone.unset networks.local alerts.news alerts.preview automation.cronjobProposals
-      backups.read backups.newest backups.definitions backups.previewData backups.previewRetention
-      swarm.standing swarm.addresses swarm.details swarm.hasKeptUnlockKey swarm.certificates
-      swarm.recovery swarm.knownManagers swarm.backups volumes.mounted volumes.image images.read
-      images.newer"
+      standalone.nodeProjects standalone.ps standalone.unset networks.local alerts.news
+      alerts.preview automation.cronjobProposals backups.read backups.newest backups.definitions
+      backups.previewData backups.previewRetention swarm.standing swarm.addresses swarm.details
+      swarm.hasKeptUnlockKey swarm.certificates swarm.recovery swarm.knownManagers swarm.backups
+      volumes.mounted volumes.image images.read images.newer"
   `)
 })
 
@@ -151,6 +151,7 @@ it.each<[string, object, object]>([
   ['stacks.compare', { left: 'r' }, revision],
   ['stacks.compare', { right: 'r' }, revision],
   ['stacks.plan', { source: { git: { url: '/repo' } } }, repository],
+  ['stacks.plan', { source: {}, replacedProject: {} }, admin],
   ['stacks.newestFiles', { from: { url: '/repo' } }, repository],
   ['stacks.readGit apps.refs apps.look', { url: '/repo' }, repository],
   ['builds.hold', { origin: { kind: 'git', url: '/repo' } }, repository],

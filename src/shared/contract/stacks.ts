@@ -31,6 +31,7 @@ import { onConnection } from './cluster.ts'
 import { stream, command, query } from './defineMethod.ts'
 import { scopedByField, stackIndependent, filterByStack } from './stackAccessRules.ts'
 import { toStackResources } from '../access/stackScope.ts'
+import { projectOnNode, runningProject } from '../model/swarm/runningProject.ts'
 
 export const stackSummary = z.object({
   name: z.string(),
@@ -88,6 +89,8 @@ export const stacksContract = {
       source: stackSource,
       stack: stackName,
       choices: adaptChoices.default({}),
+      /** From `standalone.readProject`. The files then keep the project's node, images and host paths. */
+      project: runningProject.optional(),
     }),
     z.object({
       adaptations: z.array(adaptation),
@@ -137,6 +140,8 @@ export const stacksContract = {
        */
       prepareStorage: z.boolean().optional(),
       storageNodes: storageChoices.optional(),
+      /** The Compose project that the deploy takes down first. Requires an admin. */
+      replacedProject: projectOnNode.optional(),
       /**
        * Set if nobody reviews the plan, as in a pipeline. If another deploy goes first, this deploy then continues
        * with a new plan instead of failing.
@@ -147,10 +152,14 @@ export const stacksContract = {
     {
       role: 'operator',
       // The deploy saves `source.git`, and later checks for new commits read that repository.
-      needs: ({ source }) => ({
+      needs: ({ source, replacedProject }) => ({
+        ...(replacedProject && { role: 'admin' }),
         sources: [...toSources('revision', source.variablesOf), ...toSources('repository', source.git?.url)],
       }),
-      stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
+      stacks: {
+        about: (input) =>
+          input.replacedProject ? null : [...toStackResources('stack', input.stack), ...variablesIn(input)],
+      },
     },
   ),
   /** Chooses a storage node for the service form, as `plan` does for a stack. Null if the service needs none. */

@@ -1,8 +1,9 @@
-// Compose projects on a Docker host that is not in a swarm. The compose.up and compose.down actions change them.
+// Compose projects on a Docker host or on a swarm's nodes. The compose.* actions change them.
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/swarm/stack.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
+import { projectOnNode, runningProject } from '../model/swarm/runningProject.ts'
 
 /** One container of a project, as `docker compose ps --all` lists it. */
 export const projectContainer = z.object({
@@ -33,6 +34,9 @@ export const composeProject = z.object({
 })
 export type ComposeProject = z.infer<typeof composeProject>
 
+const nodeProject = composeProject.extend({ nodeId: z.string(), hostname: z.string() })
+export type NodeProject = z.infer<typeof nodeProject>
+
 export const standaloneContract = {
   /**
    * Returns the Compose command and version on the host.
@@ -42,6 +46,14 @@ export const standaloneContract = {
   compose: query(onConnection, z.object({ command: z.string(), version: z.string() })),
   /** Derived from the labels that Compose sets on containers. Sorted by name. */
   projects: query(onConnection, z.array(composeProject)),
+  /** The projects of all nodes that respond. */
+  nodeProjects: query(onConnection, z.array(nodeProject)),
+  /** Reads a project's files, including `.env`, from its node. `unread` lists the Compose files to paste. */
+  readProject: query(
+    onConnection.extend(projectOnNode.shape),
+    z.object({ project: runningProject, source: stackSource, unread: z.array(z.string()) }),
+    { role: 'admin' },
+  ),
   ps: query(onConnection.extend({ project: stackName }), z.array(projectContainer)),
   /** Keeps files in the main process for an hour. Pass the returned ID to compose.up. */
   hold: command(

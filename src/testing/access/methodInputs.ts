@@ -265,6 +265,8 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     standalone: {
       compose: [target],
       projects: [target],
+      nodeProjects: [target],
+      readProject: [{ connectionId, nodeId: target.node, name: 'shop' }],
       ps: [{ ...target, project: 'shop' }],
       hold: [{ source: readsHostFolder }, { source: app.plainSource, folder: hostFolder }],
       unset: [{ ...target, project: 'shop' }],

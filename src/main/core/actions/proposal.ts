@@ -2,6 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Json } from '../../../shared/util/json.ts'
 import type { ResolvedImage } from '../images/resolveImage.ts'
+import type { ProjectOnNode } from '../../../shared/model/swarm/runningProject.ts'
 
 export interface ProposedService {
   /** Null for a new service. */
@@ -44,6 +45,8 @@ export interface Proposal {
   readonly services?: readonly ProposedService[]
   /** The IDs of the services that the action removes. */
   readonly removedIds?: readonly string[]
+  /** The Compose project that the action takes down first. */
+  readonly replacedProject?: ProjectOnNode | undefined
   /** A change to a node. The preflight finds the services that it affects. */
   readonly node?: {
     readonly after: SwarmNode

@@ -1,4 +1,4 @@
-// Request handlers for the Compose projects on the connected host.
+// Request handlers for Compose projects.
 import type { ExpiringStore } from '../images/index.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -8,16 +8,24 @@ import { inspectRemoteProject } from './inspectRemoteProject.ts'
 import { createProjectBundle, type ProjectBundle } from './projectBundle.ts'
 import { listProjects } from './listProjects.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
+import { queryNodes } from '../nodes/index.ts'
+import { describeServices, inspectProject } from './convert/inspectProject.ts'
+import { readProjectFiles } from './convert/readProjectFiles.ts'
+import { getProjectNode } from './projectNode.ts'
+
+const NODE_TIMEOUT_MS = 8000
 
 export interface StandaloneDeps {
   readonly clusters: ClusterReader
   readonly projects: ExpiringStore<ProjectBundle>
   readonly connectedHost: (connectionId: string, signal: AbortSignal) => Promise<Host>
+  readonly nodeHost: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly socketOf: (connectionId: string) => string | null
 }
 
 export function standaloneHandlers(deps: StandaloneDeps): Handlers['standalone'] {
-  const { clusters, projects, connectedHost, socketOf } = deps
+  const { clusters, projects, connectedHost, nodeHost, socketOf } = deps
   const find = async (connectionId: string, signal: AbortSignal): Promise<ComposeCli> => {
     const engine = await clusters.engine(connectionId, signal)
     const host = await connectedHost(connectionId, signal)
@@ -30,6 +38,40 @@ export function standaloneHandlers(deps: StandaloneDeps): Handlers['standalone']
     },
     projects: async ({ connectionId }, { signal }) =>
       listProjects(await clusters.engine(connectionId, signal), signal),
+    nodeProjects: async ({ connectionId }, { signal }) => {
+      const { nodes } = await clusters.get(connectionId).feed.synced(signal)
+      const scan = queryNodes(
+        {
+          nodes: [...nodes.values()].filter(({ state }) => state === 'ready'),
+          tools: { nodeHost: (nodeId, each) => nodeHost(connectionId, nodeId, each) },
+          subject: 'the projects',
+          timeoutMs: NODE_TIMEOUT_MS,
+          query: (engine, _, deadline) => listProjects(engine, deadline),
+        },
+        signal,
+      )
+      for await (const { found, ended } of scan)
+        if (ended)
+          return found.flatMap(({ node, answer }) =>
+            answer.map((each) => ({ ...each, nodeId: node.id, hostname: node.hostname })),
+          )
+      return []
+    },
+    readProject: async ({ connectionId, nodeId, name }, { signal }) => {
+      const state = await clusters.get(connectionId).feed.synced(signal)
+      const node = getProjectNode(state, nodeId)
+      const host = await nodeHost(connectionId, nodeId, signal)
+      const found = await inspectProject(await host.engine(signal), name, signal)
+      const location = {
+        hostname: node.hostname,
+        constraint: constraintFor(node, state.nodes),
+        folder: found.folder,
+      }
+      return {
+        ...(await readProjectFiles(host, found, signal)),
+        project: { nodeId, name, ...location, services: describeServices(found) },
+      }
+    },
     ps: async ({ connectionId, project }, { signal }) => {
       const all = await listProjects(await clusters.engine(connectionId, signal), signal, project)
       return all[0]?.containers ?? []

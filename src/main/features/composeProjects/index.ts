@@ -1,4 +1,4 @@
-// Manages Compose projects on a Docker host that is not in a swarm.
+// Manages Compose projects, and converts them to stacks.
 import { socketOf } from '../../core/dockerEndpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
@@ -8,11 +8,17 @@ import type { ProjectBundle } from './projectBundle.ts'
 import type { ProjectTools } from './projectTools.ts'
 import { standaloneActions } from './actions.ts'
 
-export function createComposeProjectsFeature({ clusters, nodeConnections }: Core) {
+export { prepareConversion } from './convert/prepareConversion.ts'
+
+export function createComposeProjectsFeature(
+  { clusters, nodeConnections }: Core,
+  { stacks }: Pick<ProjectTools, 'stacks'>,
+) {
   const projects = new ExpiringStore<ProjectBundle>({ label: 'project' })
   return {
     actions: bindTools(standaloneActions, (tools): ProjectTools => ({
       ...tools,
+      stacks,
       project: (id) => projects.get(id),
     })),
     handlers: {
@@ -20,6 +26,7 @@ export function createComposeProjectsFeature({ clusters, nodeConnections }: Core
         clusters,
         projects,
         connectedHost: (id, signal) => nodeConnections.connectedHost(id, signal),
+        nodeHost: (id, nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
         socketOf: (id) => socketOf(clusters.connection(id).endpoint),
       }),
     },

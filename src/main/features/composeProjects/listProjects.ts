@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listContainers } from '../../core/docker/api/containers.ts'
+import { getContainerProject } from '../../../shared/util/dockerLabels.ts'
 
 const containerRecord = z.looseObject({
   Id: z.string(),
@@ -42,7 +43,7 @@ export async function listProjects(
   const response = await listContainers(engine, signal, { all: true, filters, about: 'the projects' })
   const byProject = new Map<string, ContainerRecord[]>()
   for (const each of z.array(containerRecord).parse(response)) {
-    const project = each.Labels?.[composeLabel('project')]
+    const project = getContainerProject(each.Labels ?? {})
     if (project === undefined || each.Labels?.[composeLabel('oneoff')]?.toLowerCase() === 'true') continue
     byProject.set(project, [...(byProject.get(project) ?? []), each])
   }

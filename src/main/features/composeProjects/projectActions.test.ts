@@ -18,7 +18,7 @@ async function up(image: string, hostOutput = '') {
     body: path === '/info' ? { ID: 'ABCD' } : path === '/auth' ? { Status: 'Login Succeeded' } : [],
   }))
   const found = 'command=docker compose\nversion=2.40\nid=ABCD\n'
-  const host = fakeHost({ run: () => ({ stdout: `${found}${hostOutput}` }) })
+  const host = fakeHost({ engine: fake.engine, run: () => ({ stdout: `${found}${hostOutput}` }) })
   const files = [{ path: 'c.yml', text: `services: { web: { image: ${image} } }`, encoding: 'utf8' as const }]
   const project = await createProjectBundle(
     { files, compose: ['c.yml'], env: {}, profiles: [] },
@@ -32,7 +32,7 @@ async function up(image: string, hostOutput = '') {
       server === 'registry.lab' ? { username: 'ops', password: 'hidden', serveraddress: server } : null,
   })
   const state = emptyClusterState({ state: 'idle' })
-  const preview = await projectPreview(fake.engine, async () => state, action, tools, signal)
+  const preview = await projectPreview(action, tools, signal)
   const { follow } = await projectUp(fake.engine, action, tools, signal)
   if (follow.kind !== 'steps') throw new Error('expected an action with steps')
   const updates: unknown[] = [preview]

@@ -1,9 +1,9 @@
-// Starts and stops Compose projects on a standalone Docker host, using the host's own Compose.
+// Starts and stops Compose projects, using the host's own Compose.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { createTarStream } from '../../core/docker/tar.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { ShellResult } from '../../core/hosts/host.ts'
+import type { Host, ShellResult } from '../../core/hosts/host.ts'
 import {
   describeFileChanges,
   downScript,
@@ -17,11 +17,13 @@ import { findCompose, type ComposeCli } from './findCompose.ts'
 import { findSavedCredentials, buildTemporaryConfig } from './temporaryCredentials.ts'
 import { listProjects } from './listProjects.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
+import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { createLineSplitter, streamOutput } from '../../core/actions/streamOutput.ts'
 import type { ProjectTools } from './projectTools.ts'
+import { getProjectHost } from './projectNode.ts'
+import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 
 /**
  * Uploads the files that an earlier request collected, and runs `compose up`. The files are held for a
@@ -107,43 +109,45 @@ export async function projectUp(
 }
 
 export async function projectDown(
-  engine: Engine,
   action: ActionOf<'compose.down'>,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  const [[existing], host] = await Promise.all([
-    listProjects(engine, signal, action.project),
-    tools.connectedHost(signal),
-  ])
+  const host = await getProjectHost(action.node, tools, signal)
+  const engine = await host.engine(signal)
+  const [existing] = await listProjects(engine, signal, action.project)
   if (existing === undefined)
     throw new AppError('engine.notFound', `There is no project ${action.project} on ${host.address}.`)
   const cli = await findCompose(engine, host, tools.socket, signal)
-  const down: Step = {
-    title: `${cli.command} down`,
-    run: (_, stopSignal) =>
-      runCompose(
-        cli,
-        async () => ({ script: downScript(cli, existing, action.volumes) }),
-        'down',
-        stopSignal,
-      ),
-  }
-  return toAcceptedAction(action, [down, checkLeftoversStep(action.project)], {
+  return toAcceptedAction(action, createDownSteps(host, cli, existing, action.volumes), {
     done: () => `${action.project} is down${action.volumes ? ' and its volumes were removed' : ''}`,
     describeState: () => `Some containers, networks or volumes of ${action.project} may still exist`,
   })
 }
 
+export const createDownSteps = (
+  host: Host,
+  cli: ComposeCli,
+  project: ComposeProject,
+  volumes: boolean,
+): Step[] => [
+  {
+    title: `${cli.command} down`,
+    run: (_, signal) =>
+      runCompose(cli, async () => ({ script: downScript(cli, project, volumes) }), 'down', signal),
+  },
+  checkLeftoversStep(host, project.name),
+]
+
 /**
  * `compose down` can report success although it missed containers, for example if the project was started
  * from different Compose files.
  */
-const checkLeftoversStep = (project: string): Step => ({
+const checkLeftoversStep = (host: Host, project: string): Step => ({
   title: 'Check for leftover containers',
-  async *run(tools: StepTools, signal): AsyncGenerator<StepProgress, Outcome> {
+  async *run(_, signal): AsyncGenerator<StepProgress, Outcome> {
     yield { detail: 'Listing containers' }
-    const [remaining] = await listProjects(await tools.engine(signal), signal, project)
+    const [remaining] = await listProjects(await host.engine(signal), signal, project)
     if (remaining === undefined) return { state: 'done', detail: 'No containers are left' }
     const names = remaining.containers.map(({ name }) => name).join(', ')
     throw new AppError(
@@ -160,7 +164,7 @@ type PrepareScript = (
   report: (line: string) => void,
 ) => Promise<{ readonly script: string; readonly input?: string }>
 
-async function* runCompose(
+export async function* runCompose(
   cli: ComposeCli,
   prepare: PrepareScript,
   verb: 'up' | 'down',

@@ -2,24 +2,22 @@ import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
-import type { Engine } from '../../core/docker/engine.ts'
 import { formatFileList } from './composeScript.ts'
 import { findCompose, isComposeV1 } from './findCompose.ts'
 import { findSavedCredentials } from './temporaryCredentials.ts'
 import { inspectRemoteProject, type RemoteProjectState } from './inspectRemoteProject.ts'
 import { listProjects } from './listProjects.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
+import { getProjectHost } from './projectNode.ts'
 import type { ProjectTools } from './projectTools.ts'
 
 export async function projectPreview(
-  engine: Engine,
-  _getState: () => Promise<ClusterState>,
   action: ActionOf<'compose.up' | 'compose.down'>,
   tools: ProjectTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const host = await tools.connectedHost(signal)
+  const host = await getProjectHost(action.kind === 'compose.down' ? action.node : undefined, tools, signal)
+  const engine = await host.engine(signal)
   const [cli, [existing]] = await Promise.all([
     findCompose(engine, host, tools.socket, signal),
     listProjects(engine, signal, action.project),

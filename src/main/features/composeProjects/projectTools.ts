@@ -1,7 +1,7 @@
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { StackActionTools } from '../stacks/index.ts'
 import type { ProjectBundle } from './projectBundle.ts'
 
-export interface ProjectTools extends ActionTools {
+export interface ProjectTools extends StackActionTools {
   /** Returns the files that `standalone.hold` collected under this ID. Throws AppError `input.invalid` if they have expired. */
   project(id: string): ProjectBundle
 }

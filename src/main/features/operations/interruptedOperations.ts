@@ -56,6 +56,8 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
   if (action.kind === 'cluster.rebuild') return { detail: 'Run the restore again to continue', undo }
   if (action.kind === 'service.exec')
     return { detail: 'The command may still be running in its container', undo }
+  if (undo?.kind === 'compose.restore')
+    return { detail: `${undo.project} may be offline. Undo returns it to Compose, with its data`, undo }
   if (!emptiesNode(operation)) {
     return { detail: 'The remaining steps were skipped', undo }
   }

@@ -319,8 +319,8 @@ export class Operations {
     const detail = describeOutcome(operation, reverted === null ? leftovers : [reverted, ...leftovers])
     audit.settle(active.auditId, state === 'running' ? 'stopped' : state, detail)
     if (leftovers.length > 0) return
-    // Keep the journal entry, so that Swarmdeck can offer to undo the drain or demotion after it restarts.
-    if (state === 'stopped' && emptiesNode(operation))
+    // Keep the journal entry, so that Swarmdeck can offer to undo a drain, demotion or conversion after it restarts.
+    if (state === 'stopped' && (emptiesNode(operation) || operation.undo?.kind === 'compose.restore'))
       this.#tryWrite(() => unfinished.note(operation, active.user))
     else this.#tryWrite(() => unfinished.forget(id))
   }

@@ -39,7 +39,9 @@ export function outdatesUndo(later: Operation, earlier: Operation): boolean {
   const kind = earlier.undo?.kind
   if (kind === undefined) return false
   // A new object can still be removed after it has changed.
-  if (replacesRollout(later, earlier)) return !kind.endsWith('.remove')
+  if (replacesRollout(later, earlier)) return !kind.endsWith('.remove') && kind !== 'compose.restore'
+  // The way back to Compose can be repeated, and is needed until it has worked.
+  if (kind === 'compose.restore' && later.action.kind === kind && later.state !== 'converged') return false
   return (
     rotatesResultOf(later, earlier) ||
     (hasSameTarget(later, earlier) && (kind === later.action.kind || kind === later.undo?.kind))

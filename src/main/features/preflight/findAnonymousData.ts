@@ -47,33 +47,41 @@ export async function findAnonymousData<T extends TaskVolumes>(
     const container = parseRecord(containerRecord, raw, 'a container')
     const task = byContainer.get(container.Id)
     if (task === undefined) return
+    // Files that Docker copied from the image are older than the container.
+    const files = {
+      id: container.Id,
+      since: container.Created,
+      targets: container.Mounts.map(({ Destination }) => Destination),
+    }
     for (const { Name, Destination: target } of container.Mounts) {
       const isAnonymous = /^[0-9a-f]{64}$/.test(Name) && !task.named.includes(Name)
       if (!isAnonymous || !isRelevant(task, target)) continue
-      const hasData = await hasWrittenFiles(engine, container, target, signal).catch(() => null)
+      const hasData = await hasWrittenFiles(engine, files, target, signal).catch(() => null)
       if (hasData !== false) found.push({ task, target, isVerified: hasData === true })
     }
   })
   return found
 }
 
-/** Files that Docker copied from the image are older than the container. Returns null at the size limit. */
-async function hasWrittenFiles(
+/** `since` is in Unix seconds, and `targets` are all of the container's mounts. Returns null at the size limit. */
+export async function hasWrittenFiles(
   engine: Engine,
-  { Id, Created, Mounts }: z.infer<typeof containerRecord>,
+  {
+    id,
+    since,
+    targets,
+  }: { readonly id: string; readonly since: number; readonly targets: readonly string[] },
   target: string,
   signal: AbortSignal,
 ): Promise<boolean | null> {
-  const nested = Mounts.map(({ Destination }) => Destination).filter(
-    (each) => each !== target && isWithin(each, target),
-  )
-  const archive = await readContainerArchive(engine, Id, signal, { path: target, about: 'a volume' })
+  const nested = targets.filter((each) => each !== target && isWithin(each, target))
+  const archive = await readContainerArchive(engine, id, signal, { path: target, about: 'a volume' })
   try {
     let bytes = 0
     for await (const { path, size, modifiedAt } of tarEntries(archive, new Set())) {
       const file = posix.join(posix.dirname(target), path)
       const isData = !isCacheTarget(file) && !nested.some((each) => isWithin(file, each))
-      if (isData && size > 0 && modifiedAt >= Created) return true
+      if (isData && size > 0 && modifiedAt >= since) return true
       bytes += size
       if (bytes > MAX_READ_BYTES) return null
     }

@@ -4,7 +4,7 @@ import { backupLabel, databaseKindOf } from '../../../shared/databases/databaseS
 import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
 import { hostPathOf } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
-import { COMPOSE_PROJECT_LABEL, SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { getContainerProject, SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Json } from '../../../shared/util/json.ts'
 import { inspectContainer } from '../../core/docker/api/containers.ts'
 import { listVolumes } from '../../core/docker/api/volumes.ts'
@@ -89,8 +89,7 @@ export async function readDatabaseContainers(
       if (server === null || locateFile(server, volumes) !== file || !(State.Running || restarts)) return []
       const { Labels } = Config
       const serviceId = Labels[SERVICE_ID_LABEL]
-      // Any container inherits the project label from an image that Compose built.
-      const project = 'com.docker.compose.oneoff' in Labels ? Labels[COMPOSE_PROJECT_LABEL] : undefined
+      const project = getContainerProject(Labels)
       return [{ name, server, isRunning: State.Running, serviceId, project }]
     })
   return (await Promise.all(found)).flat()

@@ -25,6 +25,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
   const proposed = await Promise.all((proposal.services ?? []).map((each) => withLookup(each, context)))
   const { services, ...location } = await locateData({ ...proposal, services: proposed }, context)
   const facts = {
+    replacedProject: proposal.replacedProject,
     ...context,
     ...location,
     managesData: proposal.managesData === true,

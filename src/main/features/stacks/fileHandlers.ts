@@ -19,9 +19,9 @@ export function stackFileHandlers(
   shares: Pick<ShareProfiles, 'list'>,
 ): StackFileHandlers {
   return {
-    adapt: async ({ source, stack, choices }, { caller }) => {
+    adapt: async ({ source, stack, choices, project }, { caller }) => {
       const env = redactEnv(withVisibleVariables(source, stacks, caller).env, source.env)
-      return adaptStack(source, stack, choices, env, shares.list())
+      return adaptStack(source, stack, choices, env, shares.list(), { project })
     },
     editService: async ({ source, stack, service, edit }) => applyServiceEdit(source, stack, service, edit),
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),

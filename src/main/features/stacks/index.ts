@@ -28,6 +28,7 @@ import { SwarmHistory } from './sharedHistory/sharedHistory.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevision.ts'
+import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 export { hasStackServices }
@@ -39,7 +40,11 @@ export { syncStacks } from './sharedHistory/syncStacks.ts'
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 export { deployPlan } from './deploy/deployStack.ts'
 export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.ts'
-export { stackFileOf } from './files/readStackFolder.ts'
+export type { DesiredService } from './plan/pendingPlans.ts'
+export type { PrepareReplacement }
+export { findLocalMounts } from './storageNode/dataMounts.ts'
+export { removeStack } from './removal/removeStack.ts'
+export { readReferencedFiles, stackFileOf } from './files/readStackFolder.ts'
 export { inspectNodes } from './plan/inspectNodes.ts'
 export { planSource } from './plan/planFromFiles.ts'
 export { removeVolumesStep } from './removal/stackRemovalSteps.ts'
@@ -56,6 +61,7 @@ interface StacksFeatureDeps {
   readonly profiles: ShareProfiles
   readonly scaledByLoad: StackTools['scaledByLoad']
   readonly freeDisk: StackTools['freeDisk']
+  readonly prepareReplacement: PrepareReplacement
 }
 
 const READ_TIMEOUT_MS = 30_000
@@ -63,7 +69,7 @@ const MAINTENANCE_INTERVAL_MS = 10 * 60_000
 
 export function createStacksFeature(
   { deps, store, clusters, nodeConnections, work }: Core,
-  { logins, profiles, scaledByLoad, freeDisk }: StacksFeatureDeps,
+  { logins, profiles, scaledByLoad, freeDisk, prepareReplacement }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
     env: deps.env,
@@ -177,7 +183,15 @@ export function createStacksFeature(
     handlers: {
       stacks: {
         ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles), sharedHistory),
-        ...stackPlanHandlers({ clusters, logins, stacks, sharedHistory, branches, library }),
+        ...stackPlanHandlers({
+          clusters,
+          logins,
+          stacks,
+          sharedHistory,
+          branches,
+          library,
+          prepareReplacement,
+        }),
       },
       templates: templatesHandlers(library, catalogs),
     },

@@ -1,6 +1,6 @@
 import { useDisclosure } from '@mantine/hooks'
 import { useCallback, useMemo, type ReactNode } from 'react'
-import { useSearchParams } from 'react-router'
+import { useSearchParams, useLocation } from 'react-router'
 import type { HealthReason } from '../../../shared/state/cluster.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -30,6 +30,7 @@ import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import { UnconnectedNodesNote } from './UnconnectedNodesNote.tsx'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
 import { useThresholdRules } from '../metrics/useWarningThresholds.ts'
+import { ProjectsHint } from '../stackDrafts/ProjectsHint.tsx'
 
 const idOf = (row: NodeRow): string => row.node.id
 const nameOf = (row: NodeRow): string => row.node.hostname
@@ -120,6 +121,7 @@ export function NodesPage() {
     (key: string, { node }: NodeRow) => handleShortcut(key, node),
     [handleShortcut],
   )
+  const isAfterSetup = useLocation().state === 'afterSetup'
   return (
     <ListPage
       title="Nodes"
@@ -138,7 +140,12 @@ export function NodesPage() {
       paneBelow
       menu={menu}
       bulk={bulkActions}
-      note={<UnconnectedNodesNote onConnect={connect.open} />}
+      note={
+        <>
+          <UnconnectedNodesNote onConnect={connect.open} />
+          {isAfterSetup && <ProjectsHint connectionId={connection.id} />}
+        </>
+      }
       create={
         <>
           <ManageNodesMenu onConnect={connect.open} />

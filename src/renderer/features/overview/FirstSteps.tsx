@@ -9,6 +9,7 @@ import { Logo } from '../../ui/logo/Logo.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import classes from './Overview.module.css'
+import { ProjectsHint } from '../stackDrafts/ProjectsHint.tsx'
 
 /** nginx is small and serves a page without any configuration. */
 const createSample: ActionInput = {
@@ -46,6 +47,7 @@ export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
           </>
         )}
       </div>
+      {connection.stacks === undefined && <ProjectsHint connectionId={connection.id} />}
       <SetupResult connectionId={connection.id} />
     </section>
   )

@@ -165,6 +165,7 @@ const kindsOutsidePalette: readonly ActionKind[] = [
   // These need a host without a working swarm. Every URL of such a host shows the page that offers them.
   'compose.up',
   'compose.down',
+  'compose.restore',
   'swarm.join',
   'swarm.unlock',
   // A notice on the Cluster page offers this while a restored manager has an old address.

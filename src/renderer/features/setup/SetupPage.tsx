@@ -95,8 +95,8 @@ function FinishedSetup({ setup }: { readonly setup: Setup }) {
   if (connectionId === null) return <Navigate to={address.welcome} replace />
   const next = kind === 'new' ? address.overview(connectionId) : address.nodes(connectionId)
   const hasKey = kind === 'new' && choices.options.autolock
-  if (!hasKey && restartWarnings.length === 0) return <Navigate to={next} replace />
-  const close = () => void navigate(next, { replace: true })
+  if (!hasKey && restartWarnings.length === 0) return <Navigate to={next} state="afterSetup" replace />
+  const close = () => void navigate(next, { state: 'afterSetup', replace: true })
   return (
     <main id="content" className={classes.standalone}>
       <div tabIndex={-1}>

@@ -4,6 +4,7 @@ import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Draft, DraftKey } from '../../api/draftStore.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'
+import type { RunningProject } from '../../../shared/model/swarm/runningProject.ts'
 
 export interface StackDraft {
   /** The stack name that the user entered, which may not be valid yet. */
@@ -20,6 +21,10 @@ export interface StackDraft {
   readonly isUnedited?: boolean | undefined
   /** The parts of a pasted Docker command that the files lack. */
   readonly skippedFlags?: ConvertedCommand['skipped'] | undefined
+  /** The Compose project that the stack replaces. */
+  readonly project?: RunningProject | undefined
+  /** The paths of the project's files that could not be read. */
+  readonly unread?: readonly string[] | undefined
 }
 
 /** Pass null as `stack` for a stack that has not been deployed yet. */

@@ -20,6 +20,7 @@ import { stackStatus } from './stackStatus.ts'
 import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
 import { useFollowRevisions } from './useFollowRevisions.ts'
 import { useStackActions } from './useStackActions.ts'
+import { NodeProjects } from './NodeProjects.tsx'
 
 const nameOf = (stack: StackRow): string => stack.name
 const menu = (stack: StackRow) => <StackMenuItems stack={stack} />
@@ -59,6 +60,7 @@ export function StacksPage() {
         </EmptyState>
       }
     >
+      {connection.stacks === undefined && <NodeProjects connectionId={connection.id} />}
       <InactiveStacks connectionId={connection.id} runningStacks={names} />
     </ListPage>
   )

@@ -30,6 +30,7 @@ import { adaptVersions } from './topLevel/version.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
 import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
 import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { keepRunningProject } from './service/runningProject.ts'
 
 export interface AdaptResult {
   readonly adaptations: Adaptation[]
@@ -53,7 +54,7 @@ export function adaptStack(
   choices: AdaptChoices,
   env: StackSource['env'] = source.env,
   shares: readonly ShareProfile[] = [],
-  { keepsDatabasePorts = false } = {},
+  { keepsDatabasePorts = false, project }: Partial<Pick<AdaptContext, 'keepsDatabasePorts' | 'project'>> = {},
 ): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
   const yaml = createYamlReader(files)
@@ -84,6 +85,7 @@ export function adaptStack(
       buildContexts: new Map(),
       mounted: new Map(),
       keepsDatabasePorts,
+      project,
       isChanged: false,
     })
   } catch (error) {
@@ -116,7 +118,7 @@ function adaptFiles(stack: AdaptContext): void {
   }
   const removed = new Set([...findResetServices(definitions), ...adaptProfiles(definitions)])
   const remaining = definitions.filter(({ service }) => !removed.has(service))
-  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, adaptService])
+  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, keepRunningProject, adaptService])
     for (const definition of remaining) rule(definition)
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
@@ -184,7 +186,7 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
       const members = [...byService].flatMap(([name, serviceProfiles]) =>
         serviceProfiles.has(profile) ? [name] : [],
       )
-      enabledByProfile.set(profile, isProfileEnabled(definition, profile, members.join(', ')))
+      enabledByProfile.set(profile, isProfileEnabled(definition, profile, members))
     }
   }
   const removed = new Set(
@@ -206,8 +208,12 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
 
 const profilesOf = ({ node }: RuleContext): readonly string[] => textsOf(valueOf(node, 'profiles'))
 
-function isProfileEnabled(context: RuleContext, profile: string, services: string): boolean {
+function isProfileEnabled(context: RuleContext, profile: string, members: readonly string[]): boolean {
   const { profiles } = context.stack.source
+  const services = members.join(', ')
+  const isRunning = members.every((member) =>
+    context.stack.project?.services.some(({ name }) => name === member),
+  )
   const { way } = context.propose({
     key: 'profiles',
     idSuffix: `profiles.${profile}`,
@@ -222,7 +228,7 @@ function isProfileEnabled(context: RuleContext, profile: string, services: strin
       { id: 'out', label: 'Exclude its services' },
       { id: 'in', label: 'Include its services' },
     ],
-    way: profiles.includes(profile) || profiles.includes('*') ? 'in' : 'out',
+    way: isRunning || profiles.includes(profile) || profiles.includes('*') ? 'in' : 'out',
   })
   return way === 'in'
 }

@@ -12,6 +12,7 @@ import { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { pairOf } from '../../../../shared/yaml/yamlNodes.ts'
+import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
 
 /** A change that a rule proposes for one key. */
 export interface Proposal {
@@ -89,6 +90,8 @@ export interface AdaptContext {
    * templates. The deploy plan still warns about the ports.
    */
   readonly keepsDatabasePorts: boolean
+  /** The Compose project that the stack replaces. */
+  readonly project: RunningProject | undefined
   isChanged: boolean
 }
 

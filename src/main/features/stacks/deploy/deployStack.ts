@@ -12,6 +12,7 @@ import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { deployInTurn, type AcceptedDeploy } from './deployInTurn.ts'
+import { checkReplacement } from '../plan/replacement.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -80,17 +81,16 @@ export async function startDeploy(
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedDeploy> {
-  const { plan } = pendingPlan
-  if (plan.blocked) throw blockedError(pendingPlan)
+  const { plan, replacement } = pendingPlan
+  const checked = await checkReplacement(pendingPlan, signal)
+  if (checked.plan.blocked) throw blockedError(checked)
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
   const live = await readLiveSwarm(engine, signal)
   assertPlanIsCurrent(pendingPlan, live)
-  await tools.preflight(proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed), {
-    engine,
-    signal,
-  })
+  const proposal = proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed)
+  await tools.preflight({ ...proposal, replacedProject: replacement?.project }, { engine, signal })
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
@@ -121,7 +121,7 @@ export async function startDeploy(
       ),
       ...historyWarnings,
     ],
-    undo,
+    undo: replacement?.undo ?? undo,
     action,
     commands: plan.commands,
     onEnd,

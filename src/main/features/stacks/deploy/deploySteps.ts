@@ -197,6 +197,7 @@ export function runDeploySteps(
     pendingPlan.removedFirst.has(service.name) || replacedServers.includes(service)
   const steps = inPhases([
     ...folders.map((folder) => [createFolderStep(folder)]),
+    ...(pendingPlan.replacement?.steps ?? []).map((step) => [step]),
     removed.filter(isRemovedFirst).map(removeServiceStep),
     replacedServers.map(waitForExitStep),
     networks.map(createNetworkStep),
@@ -228,7 +229,8 @@ export function runDeploySteps(
             : describeProgress(services, results, waitReasons),
       }
     },
-    describeState: () => requests.summarize(),
+    describeState: () =>
+      `${pendingPlan.replacement ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
   }
   return confirmSpecs(runSteps(steps, summary, tools, signal), pendingPlan.services, tools, signal)
 }

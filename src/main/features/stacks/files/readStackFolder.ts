@@ -65,6 +65,16 @@ export async function readStackFolder(
     ? [basename(absolutePath)]
     : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
   for (const each of compose) await reader.readRequired(each)
+  await readReferencedFiles(compose, reader)
+  const source = { files: reader.files(), compose, env: {}, profiles: [] }
+  // Do not record a temporary Git clone as the files' origin. `root` is set only for such clones.
+  return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
+}
+
+export async function readReferencedFiles(
+  compose: readonly string[],
+  reader: Pick<StackFileReader, 'readOptional' | 'textOf'>,
+): Promise<void> {
   await reader.readOptional('.env', 'compose')
   const queue = [...compose]
   const seen = new Set<string>()
@@ -87,9 +97,6 @@ export async function readStackFolder(
       }
     }
   }
-  const source = { files: reader.files(), compose, env: {}, profiles: [] }
-  // Do not record a temporary Git clone as the files' origin. `root` is set only for such clones.
-  return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
 const overridesOf = (main: string): string[] =>

@@ -48,7 +48,7 @@ import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import { planNetworks, toAddressPool } from './planNetworks.ts'
 import { findNetworkConflicts, listNetworkNames } from './findNetworkConflicts.ts'
-import type { ReplacedProject } from './replacedProject.ts'
+import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
@@ -89,7 +89,7 @@ export interface PlanOptions {
   readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
-  readonly replacedProject?: ReplacedProject | undefined
+  readonly replacedProject?: ProjectOnNode | undefined
   /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }

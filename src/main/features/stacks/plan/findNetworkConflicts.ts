@@ -7,7 +7,8 @@ import { getPath, listOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { findEligibleNodes } from '../../services/index.ts'
-import { CONVERT_HINT, isReplaced, type ReplacedProject } from './replacedProject.ts'
+import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import { CONVERT_HINT } from './convertHint.ts'
 import type { NodeInspection } from './inspectNodes.ts'
 import type { LiveNetwork } from './readLiveSwarm.ts'
 
@@ -22,7 +23,7 @@ export interface NetworkContext extends Pick<NodeInspection, 'localNetworks'> {
   readonly live: readonly LiveNetwork[]
   readonly managerId: string | null | undefined
   readonly nodes: readonly SwarmNode[]
-  readonly replacedProject?: ReplacedProject | undefined
+  readonly replacedProject?: ProjectOnNode | undefined
 }
 
 export const listNetworkNames = ({ networks, externalNetworks }: Requests): string[] => [

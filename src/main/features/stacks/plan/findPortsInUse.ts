@@ -7,7 +7,7 @@ import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { findEligibleNodes, publishedPorts, type PublishedPort } from '../../services/index.ts'
 import type { PortBinding, NodeInspection } from './inspectNodes.ts'
-import { CONVERT_HINT } from './replacedProject.ts'
+import { CONVERT_HINT } from './convertHint.ts'
 
 export interface PortCheckContext {
   readonly desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>

@@ -15,7 +15,7 @@ import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import { parseLiveNetwork, type LiveNetwork } from './readLiveSwarm.ts'
-import { isReplaced, type ReplacedProject } from './replacedProject.ts'
+import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 
 /** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
@@ -71,7 +71,7 @@ export interface NodeQuery {
   readonly images?: readonly string[]
   readonly networks?: readonly string[]
   /** Its containers hold no ports. */
-  readonly replacedProject?: ReplacedProject | undefined
+  readonly replacedProject?: ProjectOnNode | undefined
   /** The nodes to inspect. Defaults to all nodes. */
   readonly nodeIds?: readonly string[] | undefined
 }

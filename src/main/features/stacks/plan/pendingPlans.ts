@@ -14,6 +14,7 @@ import type { LiveObject, LiveService } from './readLiveSwarm.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
 import type { ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+import type { Replacement } from './replacement.ts'
 
 export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'canKeepImage'> {
   /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
@@ -49,6 +50,7 @@ export interface DesiredObject {
 export interface PendingPlan {
   readonly plan: StackPlan
   readonly swarmId: string
+  readonly replacement?: Replacement | undefined
   /** The stack's files, which are saved with the revision. The variables in `env` are encrypted separately. */
   readonly source: StackSource
   /** The paths of files that are used only as secret content. The content of these files is never stored. */

@@ -46,8 +46,9 @@ import {
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import type { NodeQuery } from './inspectNodes.ts'
-import type { ReplacedProject } from './replacedProject.ts'
+import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 import { pinStack } from '../storageNode/pinStack.ts'
+import { checkReplacement, type Replacement } from './replacement.ts'
 
 export interface PlanRequest {
   readonly connectionId: string
@@ -76,7 +77,8 @@ export interface PlanRequest {
   /** See the contract of `stacks.plan`. */
   readonly prepareStorage?: boolean | undefined
   readonly storageNodes?: StorageChoices | undefined
-  readonly replacedProject?: ReplacedProject | undefined
+  readonly replacedProject?: ProjectOnNode | undefined
+  readonly replacement?: Replacement | undefined
 }
 
 export interface PlanContext {
@@ -186,7 +188,7 @@ export async function planSource(
       secret.file !== undefined && secret.data === undefined ? [engineName(request.stack, key, secret)] : [],
     ),
   )
-  const pending = await createDeployPlan(
+  const planned = await createDeployPlan(
     {
       engine,
       state,
@@ -223,6 +225,8 @@ export async function planSource(
     },
     signal,
   )
+  const { replacement } = request
+  const pending = await checkReplacement({ ...planned, replacement }, signal)
   const services = new Map(check.services.map(({ name, place }) => [`${request.stack}_${name}`, place]))
   const locate = (finding: PlanFinding): PlanFinding['place'] => {
     const { item, kind = 'service', place } = finding
@@ -242,6 +246,7 @@ export async function planSource(
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...pending.plan,
+      commands: [...(replacement?.commands ?? []), ...pending.plan.commands],
       ...(pinned && { storage: pinned.storage }),
       // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
       items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),

@@ -39,6 +39,7 @@ import type { PendingPlan } from './pendingPlans.ts'
 import { planServiceStorage } from '../storageNode/planServiceStorage.ts'
 import { WakeableTimer } from '../../../core/jobs/wakeableTimer.ts'
 import { isDeepStrictEqual } from 'node:util'
+import type { PrepareReplacement } from './replacement.ts'
 
 interface PlanHandlerDeps {
   readonly clusters: Clusters
@@ -47,6 +48,7 @@ interface PlanHandlerDeps {
   readonly sharedHistory: SwarmHistory
   readonly branches: BranchChanges
   readonly library: TemplateLibrary
+  readonly prepareReplacement: PrepareReplacement
 }
 
 export type StackPlanHandlers = Pick<
@@ -77,6 +79,7 @@ export function stackPlanHandlers({
   sharedHistory,
   branches,
   library,
+  prepareReplacement,
 }: PlanHandlerDeps): StackPlanHandlers {
   /** Includes the revisions whose files are unavailable. */
   const readAllRevisions = async (
@@ -132,9 +135,11 @@ export function stackPlanHandlers({
             ? { author: describeAuthor(call.caller) }
             : undefined
           const createFolders = request.prepareStorage === true && mayCreateHostFolders(call.caller)
+          const replacement =
+            request.replacedProject && (await prepareReplacement(request, request.replacedProject, signal))
           return planSource(
             context,
-            { ...request, ...resolved, connection, secretBaseline, createFolders },
+            { ...request, ...resolved, connection, secretBaseline, createFolders, replacement },
             signal,
           )
         },

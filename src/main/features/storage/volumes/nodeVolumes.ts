@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { COMPOSE_PROJECT_LABEL, SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { getContainerProject, SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readDiskUsage } from '../../../core/docker/diskUsage.ts'
 import { list, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
@@ -104,8 +104,7 @@ export async function listNodeContainers(
       target: Destination,
       readOnly: RW === false,
     }))
-    // An image that Compose built passes the project label on to any container, but not `oneoff`.
-    const project = 'com.docker.compose.oneoff' in Labels ? Labels[COMPOSE_PROJECT_LABEL] : undefined
+    const project = getContainerProject(Labels)
     return {
       ...(project !== undefined && { project }),
       ...(!(SERVICE_NAME_LABEL in Labels) && { labels: Labels }),

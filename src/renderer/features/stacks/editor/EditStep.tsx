@@ -54,7 +54,7 @@ export function EditStep(props: EditStepProps) {
   const [selectedPath, setSelectedPath] = useState(source.compose[0] ?? '')
   const [handledJump, setHandledJump] = useState(jump)
   const [isComparing, setComparing] = useState(false)
-  const [isAdapting, setAdapting] = useState(false)
+  const [isAdapting, setAdapting] = useState(draft.project !== undefined && draft.isUnedited === true)
   const [sourceBeforeAdapt, setSourceBeforeAdapt] = useState<StackSource | null>(null)
   const [isNameTouched, setNameTouched] = useState(false)
   const hintId = useId()
@@ -96,7 +96,7 @@ export function EditStep(props: EditStepProps) {
             ? { label: 'Stacks', to: address.stacks(connectionId) }
             : { label: stack, to: address.stack(connectionId, stack) }
         }
-        title={stack === null ? 'New stack' : 'Files'}
+        title={draft.project ? `Convert ${draft.project.name}` : stack === null ? 'New stack' : 'Files'}
         note={describeDraft(props)}
         actions={
           <>
@@ -152,6 +152,15 @@ export function EditStep(props: EditStepProps) {
         }
       />
       {props.notice}
+      {draft.unread?.[0] !== undefined &&
+        source.compose.some((each) => !findSourceFile(source, each)?.text) && (
+          <div className={classes.banner} role="status">
+            <span>
+              Swarmdeck could not read {draft.unread.join(', ')} on {draft.project?.hostname}. Paste the
+              content here, and set the variables.
+            </span>
+          </div>
+        )}
       {check !== null && !check.fitsSwarm && !isAdapting && (
         <div className={classes.banner} role="status">
           <span>These files were written for a single host. Some settings do not work in Swarm.</span>
@@ -260,6 +269,7 @@ export function EditStep(props: EditStepProps) {
           <SwarmAdaptationPanel
             stack={nameError === null ? (stack ?? draft.name.trim()) : 'stack'}
             source={source}
+            project={draft.project}
             onApply={(adapted) => {
               setSourceBeforeAdapt(source)
               updateSource(adapted)

@@ -65,6 +65,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           connectionId={connectionId}
           stack={name}
           planned={draft}
+          {...(draft.project && { confirmLabel: `Convert ${draft.project.name}` })}
           choices={{ prune: search.has('prune'), resolveImage: 'always' }}
           renderHead={(note) => (
             <StepHead

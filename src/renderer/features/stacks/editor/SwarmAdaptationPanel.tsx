@@ -27,10 +27,12 @@ import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Editor.module.css'
 import { byPosition } from './problemOrder.ts'
 import { useStacksBlock } from '../../../api/useStackScope.ts'
+import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
 
 export interface SwarmAdaptationPanelProps {
   readonly stack: string
   readonly source: StackSource
+  readonly project?: RunningProject | undefined
   readonly onApply: (source: StackSource) => void
   readonly onShow: (place: ComposeLocation) => void
   readonly onClose: () => void
@@ -45,13 +47,15 @@ const effectStatuses: Readonly<
   asked: { status: 'hold', word: 'Choose' },
 }
 
-export function SwarmAdaptationPanel({ stack, source, onApply, onShow, onClose }: SwarmAdaptationPanelProps) {
+export function SwarmAdaptationPanel(props: SwarmAdaptationPanelProps) {
+  const { stack, source, project, onApply, onShow, onClose } = props
   const client = useClient()
   const [choices, setChoices] = useState<AdaptChoices>({})
   const [debouncedChoices] = useDebouncedValue(choices, 250)
   const query = useQuery({
     queryKey: ['adapt', sourceKey(source), stack, debouncedChoices],
-    queryFn: ({ signal }) => client.stacks.adapt({ source, stack, choices: debouncedChoices }, { signal }),
+    queryFn: ({ signal }) =>
+      client.stacks.adapt({ source, stack, project, choices: debouncedChoices }, { signal }),
     gcTime: 0,
     staleTime: Infinity,
     retry: false,

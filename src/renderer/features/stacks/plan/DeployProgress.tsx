@@ -32,6 +32,8 @@ import classes from './Plan.module.css'
 import { Evidence } from '../../../ui/notice/Evidence.tsx'
 import { getLinks } from '../../../../shared/state/legacyText.ts'
 import { useStopOperation } from '../../operations/useStopOperation.ts'
+import { ActionButton } from '../../actions/ActionButton.tsx'
+import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
 
 export interface DeployProgressProps {
   readonly connectionId: string
@@ -77,6 +79,22 @@ export function DeployProgress(props: DeployProgressProps) {
       </div>
       <FirstVisitNotice connectionId={connectionId} stack={stack} />
       <div className={classes.progress}>
+        {operation.undo?.kind === 'compose.restore' &&
+          !['running', 'converged'].includes(operation.state) && (
+            <div className={classes.wide}>
+              <AttentionNotice
+                tone="warn"
+                title={`${operation.undo.project} may be offline`}
+                actions={
+                  <ActionButton size="xs" action={operation.undo}>
+                    Return to Compose…
+                  </ActionButton>
+                }
+              >
+                Its volumes and files were kept. Fix the stack and deploy again, or go back.
+              </AttentionNotice>
+            </div>
+          )}
         <Panel
           title="Steps"
           count={operation.steps.length}

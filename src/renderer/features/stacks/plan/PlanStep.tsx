@@ -37,6 +37,7 @@ import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { PlanItems } from './PlanItems.tsx'
 import { PlanStorage } from './PlanStorage.tsx'
+import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 
 export interface PlanStepProps {
   readonly connectionId: string
@@ -70,7 +71,7 @@ const resolveChoices = [
 ]
 
 const isProminent = ({ severity, code }: PlanFinding): boolean =>
-  severity !== 'note' || code === 'plan.imagesKept'
+  severity !== 'note' || code === 'plan.imagesKept' || code === 'plan.projectReplaced'
 
 export function PlanStep(props: PlanStepProps) {
   const { connectionId, stack, planned, renderHead, onShow, onSource, onCancel, onAccepted } = props
@@ -319,7 +320,9 @@ interface PlanState {
  * The files or the revision to deploy. Reuse the same `source` object across renders, because each new object
  * triggers a new plan request.
  */
-type PlanInput = { readonly source: StackSource } | { readonly revision: string }
+type PlanInput =
+  | { readonly source: StackSource; readonly project?: ProjectOnNode | undefined }
+  | { readonly revision: string }
 
 function usePlan(
   connectionId: string,
@@ -363,6 +366,7 @@ function usePlan(
               resolveImage,
               keepImages,
               prepareStorage: true,
+              replacedProject: planned.project,
               storageNodes,
             },
             { signal },

@@ -147,7 +147,10 @@ export function proposeRestartPolicy(context: RuleContext): void {
       { id: 'keep', label: 'Keep it running' },
       { id: 'once', label: 'Run it once (for setup tasks)' },
     ],
-    way: isOneOff ? 'once' : 'keep',
+    way:
+      isOneOff || stack.project?.services.some(({ name, hasFinished }) => name === service && hasFinished)
+        ? 'once'
+        : 'keep',
     noOpOption: 'keep',
     // Use the last key's position, so that this proposal is listed after the service's other changes.
     at: node.items.findLast(({ key }) => file.locate(key) !== null)?.key,

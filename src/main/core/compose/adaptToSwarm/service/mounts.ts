@@ -133,7 +133,7 @@ function adaptDockerSocket(context: RuleContext): void {
     const mount = resolveMount(context, each)
     return mount !== null && isDockerSocket(mount.source)
   })
-  if (item === undefined) return
+  if (item === undefined || context.stack.project !== undefined) return
   const deploy = plainOf(valueOf(node, 'deploy'))
   if (JSON.stringify(deploy ?? '').includes('node.')) return
   if (isGlobal(context)) return reportGlobalSocket(context, item)

@@ -124,6 +124,8 @@ function adaptPlatform(context: RuleContext): void {
 
 function adaptLabels(context: RuleContext): void {
   inlineLabelFile(context)
+  // A running project's proxy reads container labels, and may serve other projects too.
+  if (context.stack.project !== undefined) return
   moveProxyLabels(context)
   adaptTraefikProvider(context)
 }

@@ -11,6 +11,7 @@ import {
   ensureMap,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { resolveInFolder } from '../../load/paths.ts'
 
 /**
  * Asks the user where to store the volume. This applies to plain local volumes and to volumes whose
@@ -19,6 +20,8 @@ import {
 export function adaptVolume(context: RuleContext, name: string): void {
   const { node, stack } = context
   const folder = boundFolder(context)
+  const { project } = stack
+  if (folder === null && project !== undefined) return
   if (folder === null && ['driver', 'driver_opts', 'external'].some((key) => hasKey(node, key))) return
   const toNodePath = (text: string | null): string =>
     pathOnNodes(stack.stack, folder ?? '', (text ?? '').trim())
@@ -54,8 +57,8 @@ export function adaptVolume(context: RuleContext, name: string): void {
       ...shareChoices(context),
       ...(folder === null ? [] : [{ id: 'bind', label: 'A folder on the node' }]),
     ],
-    way: 'local',
-    text: '',
+    way: project ? 'bind' : 'local',
+    text: project ? resolveInFolder(project.folder, folder ?? '') : '',
     textFor: ['nfs', 'cifs', 'bind'],
     at: node.range === undefined || node.range === null ? undefined : node,
   })

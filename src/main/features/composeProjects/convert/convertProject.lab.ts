@@ -1,0 +1,176 @@
+// Tests what a conversion checks before it stops a project, and the way back after an interruption.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import {
+  atStep,
+  freshFolder,
+  removeFolder,
+  startLabInstance,
+  type LabInstance,
+} from '../../../../testing/lab/isolatedLabApp.ts'
+import { formatOperation } from '../../../../testing/lab/labApp.ts'
+
+const IMAGE = 'registry.lab:5000/web:1.0'
+const web = (settings: string, rest = '') =>
+  `services:\n  web: { image: ${IMAGE}, stop_grace_period: 1s, ${settings} }\n${rest}`
+
+describe.skipIf(!canStartLab)('converting a Compose project', () => {
+  const data = freshFolder()
+  let lab: FreshLab
+  let swarmdeck: LabInstance
+  let connectionId = ''
+  let nodeId = ''
+  const sh = async (script: string, ...args: string[]) =>
+    (await lab.exec('node2', 'sh', '-ec', script, 'sh', ...args)).trim()
+  const up = (name: string, text: string, command = 'docker compose') =>
+    sh(`mkdir -p /opt/${name}; cd /opt/${name}; printf %s "$1" >compose.yaml; ${command} up -d`, text)
+  const read = (name: string) =>
+    swarmdeck.app.handlers.standalone.readProject({ connectionId, nodeId, name }, swarmdeck.context)
+
+  async function plan(
+    name: string,
+    { edit = (text: string) => text, stack = name, pasted = '', env = {} } = {},
+  ) {
+    const { stacks } = swarmdeck.app.handlers
+    const { project, source: own } = await read(name)
+    const files = own.files.map((file) => ({ ...file, text: file.text || pasted }))
+    const adapted = (
+      await stacks.adapt({ source: { ...own, files, env }, stack, project, choices: {} }, swarmdeck.context)
+    ).source
+    const source = { ...adapted, files: adapted.files.map((file) => ({ ...file, text: edit(file.text) })) }
+    const result = await stacks.plan(
+      { connectionId, stack, source, prune: false, resolveImage: 'always', replacedProject: project },
+      swarmdeck.context,
+    )
+    const problems = result.findings.filter(({ severity }) => severity !== 'note')
+    return { ...result, problems, codes: problems.map(({ severity, code }) => `${severity} ${code}`) }
+  }
+  const deploy = ({ stack, id }: { stack: string; id: string }) =>
+    ({ kind: 'stack.deploy', stack, plan: id }) as const
+  async function succeed(action: Parameters<LabInstance['run']>[1]) {
+    const operation = await swarmdeck.runToEnd(connectionId, action)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
+    return operation
+  }
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 2, managers: 1, system: 'sid-overlay2' })
+    swarmdeck = await startLabInstance(lab, data)
+    connectionId = await swarmdeck.connect('node1')
+    nodeId = await sh('docker info -f {{.Swarm.NodeID}}')
+  })
+  afterAll(async () => {
+    await swarmdeck?.close()
+    await lab?.down()
+    removeFolder(data)
+  })
+
+  it('refuses a stack with other data, another node or another image', async () => {
+    await up('shop', web('volumes: [data:/data, ./files:/files, "~/more:/more"]', 'volumes: { data: }'))
+    const codesAfter = async (from: string | RegExp, to: string) =>
+      (await plan('shop', { edit: (text) => text.replace(from, to) })).codes
+
+    expect((await plan('shop')).problems).toEqual([])
+    expect((await plan('shop', { stack: 'shop2' })).codes).toContain('error plan.projectData')
+    expect(await codesAfter('/opt/shop/files', '/srv')).toContain('error plan.projectData')
+    expect(await codesAfter('node.hostname==node2', 'node.hostname!=other')).toContain(
+      'error plan.projectData',
+    )
+    expect(await codesAfter('node.hostname==node2', 'node.hostname==other')).toContain(
+      'error plan.noNodeFits',
+    )
+    expect(await codesAfter(/1\.0@sha256:\w+/, '2.0')).toEqual(['error plan.projectImage'])
+  })
+
+  it('stops nothing if the project has changed since the plan', async () => {
+    const planned = await plan('shop')
+    await sh('cd /opt/shop; docker compose up -d --force-recreate')
+    await expect(swarmdeck.run(connectionId, deploy(planned))).rejects.toMatchObject({
+      code: 'engine.conflict',
+    })
+    await succeed({ kind: 'compose.down', project: 'shop', node: nodeId })
+  })
+
+  it('keeps an anonymous volume if the user follows the hint, also on the way back', async () => {
+    await up('notes', web('volumes: [/data]'))
+    const whileEmpty = await plan('notes')
+    expect(whileEmpty.blocked).toBe(false)
+    await sh('docker exec notes-web-1 sh -c "echo kept >/data/note"')
+    await expect(swarmdeck.run(connectionId, deploy(whileEmpty))).rejects.toMatchObject({
+      code: 'stack.blocked',
+    })
+    await sh('cd /opt/notes; docker compose up -d --force-recreate')
+    const [problem] = (await plan('notes')).problems
+    expect(problem).toMatchObject({ severity: 'error', code: 'plan.projectData' })
+
+    const [mount = '', volume] = problem?.hint.match(/(?<=“).*?(?=”)/g) ?? []
+    const { undo } = await succeed(
+      deploy(
+        await plan('notes', { edit: (text) => `${text.replace('/data', mount)}\nvolumes:\n  ${volume}` }),
+      ),
+    )
+    const readNote = () => sh('docker exec $(docker ps -qf name=notes) cat /data/note')
+    expect(await readNote()).toBe('kept')
+    await succeed(undo!)
+    expect(await readNote()).toBe('kept')
+  })
+
+  it('refuses a shared bridge network until both projects use an overlay', async () => {
+    const join = (name: string, network: string) =>
+      up(name, web(`networks: [${network}]`, `networks: { ${network}: { external: true } }`))
+    await up('front', web(''))
+    await join('back', 'front_default')
+    for (const name of ['front', 'back'])
+      expect((await plan(name)).codes).toContain('error plan.projectNetwork')
+
+    await lab.exec('node1', 'docker', 'network', 'create', '-d', 'overlay', '--attachable', 'shared')
+    for (const name of ['front', 'back']) await join(name, 'shared')
+    await succeed(deploy(await plan('front')))
+  })
+
+  it('reads overrides and env files, and names the variables and ports that differ', async () => {
+    await sh(`mkdir -p /opt/wiki/env; cd /opt/wiki; echo A=one >env/prod; echo 'C="three"' >env/web
+      echo 'services: { web: { env_file: env/web } }' >env/more.yml`)
+    const command = 'B=from-the-shell docker compose --env-file env/prod -f compose.yaml -f env/more.yml'
+    await up('wiki', web('ports: ["127.0.0.1:8090:80"], environment: ["A=$A", "B=${B:-}"]'), command)
+
+    expect((await plan('wiki')).problems.map(({ message }) => message)).toEqual([
+      'wiki_web will get different values for B.',
+      'wiki_web will no longer publish port 8090.',
+    ])
+    expect((await plan('wiki', { env: { B: 'from-the-shell' } })).codes).toContain(
+      'warning plan.projectNoRestart',
+    )
+  })
+
+  it('converts pasted files, and then keeps the stack because Compose cannot start', async () => {
+    const pasted = web('volumes: [./files:/files]')
+    await up('lost', pasted)
+    await sh('rm /opt/lost/compose.yaml')
+    expect((await read('lost')).unread).toEqual(['/opt/lost/compose.yaml'])
+    const planned = await plan('lost', { pasted })
+    expect(planned.codes).toEqual(['warning plan.projectNoRestart'])
+
+    const { undo } = await succeed(deploy(planned))
+    await expect(swarmdeck.run(connectionId, undo!)).rejects.toMatchObject({ code: 'host.commandFailed' })
+    await up('lost', web('network_mode: none'))
+    await expect(plan('lost')).rejects.toMatchObject({ code: 'object.name' })
+  })
+
+  it('offers the way back after Swarmdeck quits during the conversion', async () => {
+    await up('slow', web('healthcheck: { test: "true", interval: 10m }'))
+    const operation = await swarmdeck.run(connectionId, deploy(await plan('slow')))
+    await swarmdeck.until(operation, atStep(/^Create slow_web/))
+    await swarmdeck.close()
+    swarmdeck = await startLabInstance(lab, data)
+
+    const find = () => swarmdeck.app.handlers.actions.get({ operationId: operation.id }, swarmdeck.context)
+    await eventually(
+      async () => expect((await find()).detail).toContain('Undo returns it to Compose'),
+      20_000,
+    )
+    await succeed((await find()).undo!)
+    expect(await sh('docker ps -f name=slow --format {{.Names}}')).toBe('slow-web-1')
+  })
+})

@@ -1,0 +1,78 @@
+// Makes a stack's deploy replace a Compose project.
+import { AppError } from '../../../../shared/errors.ts'
+import { commandLine } from '../../../../shared/actions/index.ts'
+import { preventsStart } from '../../../../shared/compose/planSummary.ts'
+import type { Core } from '../../../core/core.ts'
+import { socketOf } from '../../../core/dockerEndpoints/endpoint.ts'
+import type { PrepareReplacement } from '../../stacks/index.ts'
+import { findCompose } from '../findCompose.ts'
+import { createDownSteps } from '../projectActions.ts'
+import { getProjectNode } from '../projectNode.ts'
+import { compareWithStack, finding } from './compareWithStack.ts'
+import { inspectProject, type InspectedProject } from './inspectProject.ts'
+import { findRestartLogin, toRestoreAction } from './restoreProject.ts'
+import { findEligibleNodes } from '../../services/index.ts'
+
+const idsOf = ({ containers }: InspectedProject): string[] => containers.map(({ id }) => id)
+
+export const prepareConversion =
+  ({ clusters, nodeConnections }: Core): PrepareReplacement =>
+  async ({ connectionId, stack, source }, { nodeId, name }, signal) => {
+    const state = await clusters.get(connectionId).feed.synced(signal)
+    const node = getProjectNode(state, nodeId)
+    // The way back removes the whole stack.
+    if ([...state.services.values()].some((each) => each.stack === stack))
+      throw new AppError('object.name', `A stack named ${stack} is already running.`, {
+        hint: 'Remove that stack, or enter another name.',
+      })
+    const host = await nodeConnections.host(connectionId, nodeId, signal)
+    const engine = await host.engine(signal)
+    const [project, cli] = await Promise.all([
+      inspectProject(engine, name, signal),
+      findCompose(engine, host, socketOf(clusters.connection(connectionId).endpoint), signal),
+    ])
+    const undo = toRestoreAction(project, stack, nodeId, Object.keys(source.env))
+    const restart = await findRestartLogin(host, cli, undo, signal)
+    const notices = [
+      finding(
+        'note',
+        'plan.projectReplaced',
+        `The Compose project ${name} on ${node.hostname} will be taken down first, and will be offline until the stack runs.`,
+        'Its volumes and files will be kept.',
+      ),
+      ...(restart instanceof AppError
+        ? [finding('warning', 'plan.projectNoRestart', restart.message, restart.hint)]
+        : []),
+    ]
+    return {
+      project: { nodeId, name },
+      steps: createDownSteps(host, cli, project, false),
+      commands: commandLine({ kind: 'compose.down', project: name, volumes: false }),
+      undo,
+      check: async ({ services, plan }, each) => {
+        const current = await host.engine(each)
+        if (idsOf(await inspectProject(current, name, each)).join() !== idsOf(project).join())
+          throw new AppError(
+            'engine.conflict',
+            `The containers of ${name} changed after the plan was made.`,
+            {
+              details: { planChanged: true },
+            },
+          )
+        const context = { engine: current, node, nodes: [...state.nodes.values()], signal: each }
+        const staying = services.filter((own) =>
+          findEligibleNodes(own.name, own.spec, context.nodes).every(({ id }) => id === nodeId),
+        )
+        // On its node, a service needs no registry.
+        const findings = plan.findings.filter(
+          ({ code, item }) => code !== 'plan.imageUnresolved' || !staying.some((own) => own.name === item),
+        )
+        return [
+          // The project works, so it must not be stopped for a stack that cannot start.
+          ...findings.map((own) => (preventsStart(own) ? { ...own, severity: 'error' as const } : own)),
+          ...(await compareWithStack(project, services, context)),
+          ...notices,
+        ]
+      },
+    }
+  }

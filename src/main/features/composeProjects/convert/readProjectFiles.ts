@@ -1,0 +1,63 @@
+// Reads a project's Compose files from its node, together with the files that they reference.
+import { posix } from 'node:path'
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
+import { readReferencedFiles, stackFileOf } from '../../stacks/index.ts'
+import type { InspectedProject } from './inspectProject.ts'
+
+/** In base64, a file of this size fits a script's output. */
+const MAX_FILE_BYTES = 700 * 1024
+const MAX_FILES = 100
+
+/** A Compose file that cannot be read is empty, and is listed in `unread`. The editor reports other missing files. */
+export async function readProjectFiles(
+  host: Host,
+  { folder, files: paths, envFiles }: Pick<InspectedProject, 'folder' | 'files' | 'envFiles'>,
+  signal: AbortSignal,
+): Promise<{ source: StackSource; unread: string[] }> {
+  const files = new Map<string, StackFile>()
+  const unread: string[] = []
+  const read = (path: string) => readFile(host, posix.resolve('/', folder, path), signal)
+  for (const path of paths.length > 0 ? paths : ['compose.yaml']) {
+    const bytes = await read(path)
+    if (bytes === null) unread.push(path)
+    // Relative paths in all of these files start at the project's folder.
+    const name = posix.basename(path)
+    const key = files.has(name) ? `${files.size}-${name}` : name
+    files.set(key, stackFileOf(key, bytes ?? Buffer.of()))
+  }
+  const compose = [...files.keys()]
+  if (envFiles.length > 0) {
+    const parts = await Promise.all(envFiles.map(read))
+    files.set('.env', stackFileOf('.env', Buffer.from(parts.join('\n'))))
+  }
+  await readReferencedFiles(compose, {
+    textOf: (path) => files.get(path)?.text ?? null,
+    readOptional: async (path, role) => {
+      // Mounted files stay on the node.
+      const bytes = role === 'mount' || files.has(path) || files.size >= MAX_FILES ? null : await read(path)
+      if (bytes !== null) files.set(path, stackFileOf(path, bytes))
+    },
+  })
+  return { source: { files: [...files.values()], compose, env: {}, profiles: [] }, unread }
+}
+
+async function readFile(host: Host, path: string, signal: AbortSignal): Promise<Buffer | null> {
+  const MISSING = 3
+  const script = `f=${shellQuote(path)}
+[ -e "$f" ] || [ ! -x "\${f%/*}/" ] || exit ${MISSING}
+[ -f "$f" ] && [ -r "$f" ] && head -c ${MAX_FILE_BYTES + 1} "$f" | base64`
+  try {
+    const own = await (await host.shell(signal)).run(script, { signal })
+    const result =
+      own.code === 0 || own.code === MISSING ? own : await runAsRootIfPossible(host, script, signal)
+    const bytes = result?.code === 0 ? Buffer.from(result.stdout, 'base64') : null
+    return bytes !== null && bytes.length <= MAX_FILE_BYTES ? bytes : null
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'host.noShell') return null
+    throw error
+  }
+}
