@@ -370,3 +370,21 @@ it.each([
     conflicts: [],
   })
 })
+
+describe('a pin that both sides add', () => {
+  const base = 'services:\n  db:\n    image: db:1\n'
+  const pin = (constraint: string) =>
+    `${base}    deploy:\n      placement:\n        constraints:\n          - ${constraint}\n`
+
+  it.each(['==', '!='])('is kept once if only the spaces around %s differ', async (operator) => {
+    const theirs = pin(`node.hostname ${operator} a`)
+    expect(await merge(base, pin(`node.hostname${operator}a`), theirs)).toMatchObject({
+      text: theirs,
+      conflicts: [],
+    })
+  })
+
+  it('conflicts if the nodes differ', async () => {
+    expect((await merge(base, pin('node.hostname==a'), pin('node.hostname == b'))).conflicts).toHaveLength(1)
+  })
+})

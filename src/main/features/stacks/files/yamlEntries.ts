@@ -149,9 +149,15 @@ const isOrdered = (path: readonly string[], entries: readonly Entry[]): boolean 
  * Returns a list item's key and value. Mounts and ports are identified by their target in the container.
  * @param byValue identifies the item by its whole content, for lists in which keys repeat
  */
-function identify(item: PlainValue, path: readonly string[], byValue: boolean): [string, PlainValue] {
+function identify(written: PlainValue, path: readonly string[], byValue: boolean): [string, PlainValue] {
+  // Docker ignores the spaces around a constraint's operator.
+  const item =
+    path.at(-1) === 'constraints' && typeof written === 'string'
+      ? written.replace(/\s*([=!]=)\s*/, '$1')
+      : written
   const whole = typeof item === 'string' ? item : stableStringify(item)
-  if (byValue || item === null) return [whole, null]
+  if (byValue || item === null || (path.at(-1) === 'constraints' && whole.includes('!=')))
+    return [whole, null]
   const list = path.at(-1)
   if (typeof item !== 'string') {
     const { target, source = whole, protocol = 'tcp' } = Object.fromEntries(Object.entries(item))
