@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { stackSource } from '../model/swarm/stack.ts'
-import { addConstraint } from './addConstraint.ts'
+import { addConstraint, addConstraints } from './addConstraint.ts'
 
 function add(...texts: string[]) {
   const files = texts.map((text, index) => ({ path: `${index}.yml`, text }))
@@ -34,6 +34,8 @@ it.each([
   ],
   ['an alias in braces', `x-d: &d ${deploy}\nservices: {a: {deploy: *d}, b: {deploy: *d}}\n`],
   ['an empty key', 'services:\n  a:\n    deploy:\n  b: {}\n'],
+  ['spaces after a folded value', 'services:\n  a:\n    command: >\n      run\n          \n  b: {}\n'],
+  ['kept blank lines', 'services:\r\n  a:\r\n    command: |+\r\n      run\r\n\r\n  b: {}\r\n'],
   ['JSON', '{"services": {"a": {"image": "x"}, "b": {}}}'],
 ])('changes no other service or setting with %s', (_, text) => {
   const before = parse(text, { merge: true }).services
@@ -41,6 +43,18 @@ it.each([
   const old = before.a.deploy?.placement.constraints ?? []
   expect(after.a.deploy).toEqual({ ...before.a.deploy, placement: { constraints: [...old, 'node.id==1'] } })
   expect(after.b.deploy?.placement.constraints ?? []).toEqual(old)
+  expect(after.a.command).toBe(before.a.command)
+
+  const source = stackSource.parse({ files: [{ path: 'c.yml', text }], compose: ['c.yml'] })
+  const both = addConstraints(
+    source,
+    new Map([
+      ['a', 'node.id==1'],
+      ['b', 'node.id==2'],
+    ]),
+  )
+  const { a, b } = parse(both?.files[0]?.text ?? '', { merge: true }).services
+  expect([a, b.deploy.placement.constraints]).toEqual([after.a, [...old, 'node.id==2']])
 })
 
 it('refuses an edit that would change another setting', () => {

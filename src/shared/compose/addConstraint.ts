@@ -1,46 +1,64 @@
-// Adds a placement constraint to one service of a stack's files, and leaves the other text as it is.
+// Adds placement constraints to services of a stack's files, and leaves the other text as it is.
 import { Document, isAlias, isMap, isNode, isSeq, YAMLMap } from 'yaml'
 import type { StackSource } from '../model/swarm/stack.ts'
 import { getPath, listOf, recordOf, stableStringify, withPath, type Json } from '../util/json.ts'
-import { YamlFile } from '../yaml/yamlFile.ts'
+import type { YamlFile } from '../yaml/yamlFile.ts'
 import { ensureMap, hasKey, mapIn, plainOf, setKey, valueOf } from '../yaml/yamlNodes.ts'
 import { toScalarText, UnsafeEdit, YamlTextEditor } from '../yaml/yamlTextEditor.ts'
 
 const PLACEMENT = ['deploy', 'placement']
 const CONSTRAINTS = [...PLACEMENT, 'constraints']
 
+/** Each round replaces one level of aliases, or reverts an edit that a service inherited through an anchor. */
+const MAX_ROUNDS = 10
+
+export const addConstraint = (source: StackSource, key: string, constraint: string): StackSource | null =>
+  addConstraints(source, new Map([[key, constraint]]))
+
 /**
- * Edits the first file that defines the service, because later files only add constraints. Returns null if the file
+ * Edits the first file that defines each service, because later files only add constraints. Returns null if a file
  * cannot be edited safely.
+ * @param constraints by service key
  */
-export function addConstraint(source: StackSource, key: string, constraint: string): StackSource | null {
+export function addConstraints(
+  source: StackSource,
+  constraints: ReadonlyMap<string, string>,
+): StackSource | null {
+  const remaining = new Map(constraints)
+  let { files } = source
   try {
-    const file = source.compose
-      .flatMap((path) => source.files.filter((each) => each.path === path))
-      .find(({ text }) => Object.hasOwn(readServices(text), key))
-    if (file === undefined) return null
-    const text = addToText(file.text, key, constraint.split('$').join('$$'))
-    return { ...source, files: source.files.map((each) => (each === file ? { ...file, text } : each)) }
+    for (const path of source.compose)
+      files = files.map((file) =>
+        file.path === path && remaining.size > 0 ? { ...file, text: addToText(file.text, remaining) } : file,
+      )
+    return remaining.size === 0 ? { ...source, files } : null
   } catch (error) {
     if (error instanceof UnsafeEdit || error instanceof RangeError) return null
     throw error
   }
 }
 
-function addToText(original: string, key: string, constraint: string): string {
-  const before = readServices(original)
-  const expected = withPath(before, [key, ...CONSTRAINTS], [...constraintsOf(before, key), constraint])
+/** Deletes the added constraints from `remaining`. */
+function addToText(original: string, remaining: Map<string, string>): string {
   let text = original
-  let current = before
-  // A service that inherits the edit through an anchor gets its own list. An anchor precedes its aliases.
-  for (const each of Object.keys(before)) {
-    const wanted = constraintsOf(expected, each)
-    if (constraintsOf(current, each).length === wanted.length) continue
-    text = setConstraints(text, each, wanted)
-    current = readServices(text)
+  let expected: Json | undefined
+  for (let round = 0; round < MAX_ROUNDS; round += 1) {
+    const editor = new YamlTextEditor('', text)
+    const expanded = expandRoot(editor.file)
+    const current = readServices(expanded)
+    expected ??= readServices(expanded, remaining)
+    if (stableStringify(current) === stableStringify(expected)) {
+      for (const key of Object.keys(current)) remaining.delete(key)
+      return text
+    }
+    for (const key of Object.keys(current)) {
+      const wanted = constraintsOf(expected, key)
+      if (constraintsOf(current, key).join() !== wanted.join()) setConstraints(editor, expanded, key, wanted)
+    }
+    if (editor.text() === text) break
+    text = editor.text()
   }
-  if (stableStringify(current) !== stableStringify(expected)) throw new UnsafeEdit()
-  return text
+  throw new UnsafeEdit()
 }
 
 const constraintsOf = (services: Json, key: string): string[] =>
@@ -53,28 +71,35 @@ function expandRoot(file: YamlFile): YAMLMap {
 }
 
 /** A missing list of constraints is returned as an empty list. */
-function readServices(text: string): Json {
-  const services = recordOf(plainOf(mapIn(expandRoot(new YamlFile('', text)), 'services')))
+function readServices(expanded: YAMLMap, added?: ReadonlyMap<string, string>): Json {
+  const services = recordOf(plainOf(mapIn(expanded, 'services')))
   return Object.fromEntries(
     Object.entries(services).map(([key, service]) => [
       key,
-      withPath(recordOf(service), CONSTRAINTS, constraintsOf(services, key)),
+      withPath(
+        recordOf(service),
+        CONSTRAINTS,
+        constraintsOf(services, key).concat(added?.get(key)?.split('$').join('$$') ?? []),
+      ),
     ]),
   )
 }
 
 /** If the service has its own list, `constraints` must start with that list. */
-function setConstraints(text: string, service: string, constraints: readonly string[]): string {
-  const editor = new YamlTextEditor('', text)
+function setConstraints(
+  editor: YamlTextEditor,
+  expanded: YAMLMap,
+  service: string,
+  constraints: readonly string[],
+): void {
   const root = editor.file.root ?? new YAMLMap()
-  const expanded = expandRoot(editor.file)
   const path = ['services', service, ...CONSTRAINTS]
   const depth = path.findIndex((_, index) => mapIn(root, ...path.slice(0, index + 1)) === null)
   const [parents, key = ''] = [path.slice(0, depth), path[depth]]
   const own = valueOf(mapIn(root, ...parents), key)
   if (isAlias(own) && depth < path.length - 1 && mapIn(root, ...parents)?.flow !== true) {
     editor.setAt(root, parents, key, [`<<: *${own.source}`])
-    return setConstraints(editor.text(), service, constraints)
+    return
   }
   if (isSeq(own) || (constraints.length > 0 && !hasKey(mapIn(expanded, ...parents), key))) {
     const existing = isSeq(own) ? own.items : []
@@ -82,7 +107,7 @@ function setConstraints(text: string, service: string, constraints: readonly str
       .slice(existing.length)
       .map((each) => ({ text: toScalarText(each, existing.at(-1)) }))
     editor.appendAt(root, path, items, true)
-    return editor.text()
+    return
   }
   // A key replaces the whole value that a merge key provides, so that value is copied.
   const copy = new Document(null, { schema: 'failsafe', customTags: ['null'] })
@@ -90,5 +115,4 @@ function setConstraints(text: string, service: string, constraints: readonly str
   const value = valueOf(mapIn(expanded, ...parents), key)
   if (isNode(value)) copy.contents = value
   editor.setAt(root, parents, key, copy.toString({ lineWidth: 0 }).trimEnd().split('\n'))
-  return editor.text()
 }

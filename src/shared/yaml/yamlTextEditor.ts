@@ -182,7 +182,11 @@ export class YamlTextEditor {
     }
     if (isCollection(item) && item.flow !== true) return this.#endOf(item.items.at(-1))
     const [from = 0, to = 0] = (isNode(item) && item.range) || []
-    return from + this.#text.slice(from, to).trimEnd().length
+    const source = this.#text.slice(from, to)
+    // A block scalar's value can end with spaces or, after `|+`, with blank lines.
+    const keepsBlanks =
+      /^[|>]/.test(source) && isScalar(item) && /(?:[ \t]\n?|\n\n)$/.test(String(item.value))
+    return from + (keepsBlanks ? source.replace(/(?:\r\n?|\n)$/, '') : source.trimEnd()).length
   }
 
   #lineStart(offset: number): number {

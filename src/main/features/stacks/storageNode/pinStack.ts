@@ -1,5 +1,5 @@
 // Writes the storage nodes into a stack's files.
-import { addConstraint } from '../../../../shared/compose/addConstraint.ts'
+import { addConstraint, addConstraints } from '../../../../shared/compose/addConstraint.ts'
 import type { StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
@@ -36,6 +36,12 @@ export async function pinStack(
     choices,
     deps,
   )
+  const byKey = services.flatMap(({ key, name }) =>
+    pins.has(name) ? [[key, pins.get(name) ?? ''] as const] : [],
+  )
+  const pinned = byKey.length === 0 ? request.source : addConstraints(request.source, new Map(byKey))
+  if (pinned !== null) return { source: pinned, storage, findings }
+  // Find out which service is the obstacle.
   let { source } = request
   for (const { key, name } of services) {
     const pin = pins.get(name)
