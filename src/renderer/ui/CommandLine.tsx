@@ -6,8 +6,6 @@ export interface CommandLineProps {
   readonly commands: readonly string[] | string
   /** The accessible name. */
   readonly label?: string
-  /** Wraps long lines instead of scrolling them. */
-  readonly wrap?: boolean
   /**
    * If true and there are three or more lines, only the first command is shown. The copy button still copies
    * all lines.
@@ -15,20 +13,14 @@ export interface CommandLineProps {
   readonly folded?: boolean
 }
 
-export function CommandLine({
-  commands,
-  label = 'Docker command',
-  wrap = false,
-  folded = false,
-}: CommandLineProps) {
+export function CommandLine({ commands, label = 'Docker command', folded = false }: CommandLineProps) {
   const lines = typeof commands === 'string' ? [commands] : commands
   if (lines.length === 0) return null
   const first = lines.find((line) => !line.startsWith('#')) ?? ''
   const shown = folded && lines.length > 2 ? [first, `# and ${lines.length - 1} more lines`] : lines
   return (
     <div className={classes.line} role="group" aria-label={label}>
-      {/* Focusable so that long lines can be scrolled with the keyboard. */}
-      <pre className={classes.text} data-wrap={wrap || undefined} tabIndex={0}>
+      <pre className={classes.text}>
         {shown.map((line, index) => (
           <code key={index} className={line.startsWith('#') ? classes.comment : classes.command}>
             {line}

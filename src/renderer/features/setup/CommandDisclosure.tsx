@@ -37,7 +37,7 @@ export function CommandDisclosure({ children, commands, subject, note = '' }: Co
       </div>
       {isOpen && (
         <div className={classes.details}>
-          <CommandLine wrap commands={commands} label={`Commands for ${subject}`} />
+          <CommandLine commands={commands} label={`Commands for ${subject}`} />
           {note !== '' && <p className={typography.note}>{note}</p>}
         </div>
       )}

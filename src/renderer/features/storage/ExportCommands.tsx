@@ -45,7 +45,7 @@ function Instructions({ path }: Pick<ExportCommandsProps, 'path'>) {
           VPN.
         </StatusLabel>
       )}
-      <CommandLine commands={commands} label="Commands for the NFS host" wrap />
+      <CommandLine commands={commands} label="Commands for the NFS host" />
     </>
   )
 }

@@ -148,7 +148,7 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   return (
     <>
       <h3>Commands to run on {name}</h3>
-      <CommandLine label="Commands" wrap commands={commands.map(withSudo)} />
+      <CommandLine label="Commands" commands={commands.map(withSudo)} />
       {keep !== undefined && keep.length > 0 && (
         <Checkbox
           label="Keep the port open after a restart"
