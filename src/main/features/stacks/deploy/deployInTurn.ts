@@ -1,4 +1,4 @@
-// Runs a deploy while it holds the stack's lock. If another deploy holds the lock, the operation waits first.
+// Runs a deploy or removal while it holds the stack's lock. If another one holds the lock, the operation waits first.
 import type { Action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -16,7 +16,7 @@ const MAX_WAIT_MINUTES = 60
 
 export type AcceptedDeploy = AcceptedAction & {
   readonly follow: { readonly kind: 'steps' }
-  readonly isStuck: (state: ClusterState) => boolean
+  readonly isStuck?: (state: ClusterState) => boolean
 }
 
 /** @param start plans and starts the deploy. It is called once the lock is held. */
@@ -57,7 +57,14 @@ export async function deployInTurn(
         )) {
           waited = status.steps
           // While all listed steps are done, `deploy --detach` would assume that Docker has every change.
-          const shown = [...waited, { title: `Deploy ${stack}`, state: 'waiting', detail: '' } as const]
+          const shown = [
+            ...waited,
+            {
+              title: `${action.kind === 'stack.remove' ? 'Remove' : 'Deploy'} ${stack}`,
+              state: 'waiting',
+              detail: '',
+            } as const,
+          ]
           if (status.state === 'converged') break
           yield { ...status, steps: shown, ...(deploy && { undo: deploy.undo }) }
           if (status.state !== 'running') return
@@ -72,7 +79,7 @@ export async function deployInTurn(
     // A deploy whose tasks cannot start must not hold back the deploy that fixes them.
     const releaseWhenStuck = async (): Promise<void> => {
       for await (const _ of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal: finished.signal }))
-        if (isSent && deploy?.isStuck(steps.state())) return lock.release()
+        if (isSent && deploy?.isStuck?.(steps.state())) return lock.release()
     }
     // This fails only if the connection is removed, which also stops the deploy.
     releaseWhenStuck().catch(() => {})

@@ -21,6 +21,7 @@ import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { retryRequest, runSteps, type Step } from '../../../core/actions/steps.ts'
+import { deployInTurn, type AcceptedDeploy } from '../deploy/deployInTurn.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
@@ -43,12 +44,22 @@ export async function loadRemovalPlan(
  * Throws AppError `engine.notFound` if the stack does not exist. If an object is still in use, the removal starts but
  * later fails with `engine.conflict`.
  */
-export async function removeStack(
+export const removeStack = (
   engine: Engine,
   action: RemoveStackAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<AcceptedAction> {
+): Promise<AcceptedAction> =>
+  deployInTurn({ stack: action.stack, action }, { engine, tools, signal }, (current, each) =>
+    startRemoval(current, action, tools, each),
+  )
+
+async function startRemoval(
+  engine: Engine,
+  action: RemoveStackAction,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedDeploy> {
   const { stack } = action
   const removal = await loadRemovalPlan(engine, action, signal)
   const { services, secrets, configs, networks, usedByOthers } = removal
@@ -60,7 +71,7 @@ export async function removeStack(
   }))
   const report: RemovalReport = { removed: [], inUse: [] }
   await tools.stacks.history.sync(tools.connection.id, stack, signal)
-  // A removal takes no lock. A deploy that starts in the meantime must keep its values.
+  // If Docker forbids the lock, a deploy that starts in the meantime must keep its values.
   const sharedIds = tools.stacks.revisions
     .listAll(info?.swarmId ?? '', stack)
     .flatMap(({ isShared, revision }) => (isShared ? revision.id : []))

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { stackSource } from '../../../../shared/model/swarm/stack.ts'
 import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
 import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
@@ -15,7 +15,6 @@ import {
 } from '../../../core/docker/api/internalConfigs.ts'
 import { expireRecords } from './expireRecords.ts'
 import { DISABLED_NAME, RECORD_PREFIX, toConfigName, withLabelPrefix } from './recordFormat.ts'
-import { SwarmHistory } from './sharedHistory.ts'
 import { z } from 'zod'
 import { keychain } from '../../../../testing/appFixture.ts'
 
@@ -307,18 +306,20 @@ test('a removal warns only about values that are then left in memory alone', asy
   expect(await listWarnings(await connect('eve', { secrets: keychain }))).toEqual([])
 })
 
-test('a removal keeps the values of a deploy that started in the meantime', async () => {
-  const { ada, connect, listPasswords } = await start()
-  await ada.deploy(version(1))
+test('a removal waits for a deploy, and then removes all that it created', async () => {
+  const { ada, connect, list, listPasswords, engine } = await start()
   const bob = await connect('bob')
-  const spy = vi.spyOn(SwarmHistory.prototype, 'deleteValues')
-  onTestFinished(() => spy.mockRestore())
-  spy.mockImplementationOnce(async function (this: SwarmHistory, connectionId, stack, ids) {
-    await bob.deploy(version(2))
-    await this.deleteValues(connectionId, stack, ids, signal)
-  })
-  await ada.run({ kind: 'stack.remove', stack: 'shop' })
-  expect(await listPasswords()).toEqual(['password-2'])
+  const deploy = ada.deploy(running(1))
+  while ((await list('lock-')).length === 0) await sleep(10)
+  const removal = await bob.run({ kind: 'stack.remove', stack: 'shop' })
+  expect([(await deploy).state, removal.state]).toEqual(['converged', 'converged'])
+  expect(removal.steps[0]?.title).toBe(`Wait for ada@${hostname()}`)
+  await bob.app.close()
+  expect([await engine.docker.listServices(), await listPasswords(), await list('lock-')]).toEqual([
+    [],
+    [],
+    [],
+  ])
 })
 
 test('the values of a stack without services are imported and deleted, unless its deploy has just started', async () => {

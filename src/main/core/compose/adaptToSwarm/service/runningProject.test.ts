@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { stackSource } from '../../../../../shared/model/swarm/stack.ts'
 import { adaptStack } from '../adaptStack.ts'
+import { getPath, recordOf } from '../../../../../shared/util/json.ts'
 
 const container = {
   name: 'web',
@@ -25,7 +26,7 @@ function adapt(texts: string[], running = {}) {
     adaptStack(source, 'blog', {}, {}, [], { project }).source
   const adapted = run(stackSource.parse({ files, compose: files.map(({ path }) => path) }))
   expect(run(adapted)).toEqual(adapted)
-  return adapted.files.map(({ text }) => parse(text).services)
+  return adapted.files.map(({ text }) => recordOf(getPath(parse(text), 'services')))
 }
 
 it('takes host paths from the container, and keeps their options', () => {
@@ -33,13 +34,13 @@ it('takes host paths from the container, and keeps their options', () => {
     { source: '/home/mia/a$b', target: '/a' },
     { source: '/home/mia/b', target: '/b' },
   ]
-  const [{ web }] = adapt(
+  const [{ web } = {}] = adapt(
     [
       'services: { web: { image: web:1, volumes: ["~/x:/a:ro", { type: bind, source: "$HOME/b", target: /b }, ../c:/c, d:/d] } }',
     ],
     { mounts },
   )
-  expect(web.volumes).toEqual([
+  expect(getPath(web, 'volumes')).toEqual([
     '/home/mia/a$$b:/a:ro',
     { type: 'bind', source: '/home/mia/b', target: '/b' },
     '/opt/c:/c',
@@ -48,7 +49,7 @@ it('takes host paths from the container, and keeps their options', () => {
 })
 
 it('sets the running image and the node in the last file', () => {
-  const [base, override] = adapt([
+  const [base = {}, override = {}] = adapt([
     'services: { web: { image: web:1, build: . } }',
     'services: { web: { user: x } }',
   ])
@@ -60,12 +61,12 @@ it('sets the running image and the node in the last file', () => {
 })
 
 it('keeps the profiles that run, and does not repeat a finished service', () => {
-  const [services] = adapt(
+  const [services = {}] = adapt(
     ['services: { web: { image: web:1, profiles: [a] }, debug: { image: x, profiles: [b] } }'],
     { hasFinished: true },
   )
   expect(Object.keys(services)).toEqual(['web'])
-  expect(services.web.deploy.restart_policy).toEqual({ condition: 'on-failure' })
+  expect(getPath(services, 'web', 'deploy', 'restart_policy')).toEqual({ condition: 'on-failure' })
 })
 
 it('leaves a proxy on its node and provider', () => {
@@ -74,6 +75,6 @@ it('leaves a proxy on its node and provider', () => {
     labels: ['traefik.enable=true'],
     volumes: ['/var/run/docker.sock:/var/run/docker.sock'],
   }
-  const [{ web }] = adapt([JSON.stringify({ services: { web: { image: 'traefik:3', ...settings } } })])
+  const [{ web } = {}] = adapt([JSON.stringify({ services: { web: { image: 'traefik:3', ...settings } } })])
   expect(web).toMatchObject({ ...settings, deploy: { placement: { constraints: ['node.hostname==one'] } } })
 })
