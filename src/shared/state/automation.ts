@@ -201,6 +201,8 @@ export const automationRun = z.object({
       other: z.string().optional(),
     })
     .optional(),
+  /** True if the run's backup failed, but all of its data has been backed up since. */
+  isBackedUp: z.boolean().optional(),
 })
 export type AutomationRun = z.infer<typeof automationRun>
 
@@ -209,7 +211,10 @@ export const automationState = automationRule.extend({
   /** Null if the rule is disabled or has no schedule. */
   nextAt: z.iso.datetime().nullable(),
   last: automationRun.nullable(),
-  /** True if the last finished run failed. Unlike `last`, this does not change when the next run starts. */
+  /**
+   * True if the last finished run failed, and no later backup has made up for it. Unlike `last`, this does not
+   * change when the next run starts.
+   */
   isFailing: z.boolean().optional(),
   /** The always-on host's name, if the rule runs there. Set only in the desktop window. */
   host: z.string().optional(),

@@ -50,7 +50,12 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
     getStallReason: () => null,
     isConnected: () => true,
     isSettling: () => false,
-    backups: { findObstacle: async () => null, describeLastBackup: () => 'Last good backup: 2 days ago.' },
+    backups: {
+      findNewestTime: () => undefined,
+      isBackedUp: async () => false,
+      findObstacle: async () => null,
+      describeLastBackup: () => 'Last good backup: 2 days ago.',
+    },
     alertsAfter: () => [],
     alertRules: () => [{ id: 'disk', name: 'Disk filling' }],
     newestAlertId: () => 0,

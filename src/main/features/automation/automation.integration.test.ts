@@ -102,7 +102,12 @@ function startProcess(): Automation {
     listAutoscaled: () => labeled,
     isConnected: () => isLive,
     isSettling: () => false,
-    backups: { findObstacle: async () => null, describeLastBackup: () => 'Last good backup: 2 days ago.' },
+    backups: {
+      findNewestTime: () => undefined,
+      isBackedUp: async () => false,
+      findObstacle: async () => null,
+      describeLastBackup: () => 'Last good backup: 2 days ago.',
+    },
     alertsAfter: (...args) =>
       alerts.listAfter(...args).map((each) => ({ ...each, nodeId: each.text.split(' ')[0] ?? null })),
     alertRules: () => alerts.settings().rules,

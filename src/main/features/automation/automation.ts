@@ -17,7 +17,7 @@ import type { WorkCheck } from '../alerts/index.ts'
 import { Rules } from './rules.ts'
 import { Runner } from './ruleRunner.ts'
 import { ScheduleTrigger, sortByDueTime } from './scheduleTrigger.ts'
-import { getDueBackup } from './backupRuns.ts'
+import { findRunError, getDueBackup } from './backupRuns.ts'
 import { DueBackups } from './dueBackups.ts'
 import { Readiness } from './readiness.ts'
 import type { Turn } from './runOrder.ts'
@@ -129,7 +129,7 @@ export class Automation {
       ...rule,
       nextAt: rule.on && rule.when.kind === 'schedule' ? (nextAt?.toISOString() ?? null) : null,
       last,
-      isFailing: result?.outcome === 'failed',
+      isFailing: findRunError(rule, result) !== null,
     }
   }
 
@@ -182,7 +182,7 @@ export class Automation {
       if (!on) return []
       const run = ruleStore.lastResult(id)
       const due = when.kind === 'schedule' ? lastTimes(when, 2) : []
-      const failed = run?.outcome === 'failed' ? (run.errors?.backup?.message ?? run.detail) : null
+      const failed = findRunError(stored.rule, run)
       return [{ id, name, actions, due, failed, backup: this.#backups.stateOf(stored, run) }]
     })
   }
@@ -212,6 +212,7 @@ export class Automation {
     if (when.kind === 'commit') return rule.problem
     if (when.kind !== 'schedule' && this.#deps.isSettling()) return rule.problem
     if (when.kind === 'load') return this.#load.check(rule, when, now)
+    this.#backups.checkRecovery(rule)
     const stall = this.#runner.stall(rule)
     const blocker =
       when.kind === 'alert'

@@ -18,11 +18,26 @@ export function getRunErrors(
 ): NonNullable<AutomationRun['errors']> {
   if (run?.outcome !== 'failed') return {}
   if (!isBackupRule(rule)) return { other: run.detail }
+  if (run.isBackedUp === true) return { other: getRunErrors(rule, { ...run, isBackedUp: false }).other }
   if (run.errors !== undefined) return run.errors
   const backups = rule.actions.filter(isBackupAction)
   const backup = { destination: backups[0]?.destination ?? '', message: run.detail }
   if (backups.length === rule.actions.length) return { backup }
   return { backup, other: isRetry(run) ? run.dueBackup?.otherError : run.detail }
+}
+
+/** Returns null if the run did not fail, or if a later backup has made up for it. */
+export function findRunError(rule: AutomationRule, run: AutomationRun | null): string | null {
+  if (run?.outcome !== 'failed') return null
+  return run.isBackedUp === true
+    ? (getRunErrors(rule, run).other ?? null)
+    : (run.errors?.backup?.message ?? run.detail)
+}
+
+/** Actions on both sides of a backup may suspend writes. Without them, a backup could save inconsistent data. */
+export function needsOtherActions({ actions }: AutomationRule): boolean {
+  const others = actions.flatMap((each, index) => (isBackupAction(each) ? [] : index))
+  return actions.slice(others[0] ?? 0, others.at(-1) ?? 0).some(isBackupAction)
 }
 
 /** Returns the scheduled backup that the run left unfinished, unless the user stopped it. */

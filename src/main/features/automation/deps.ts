@@ -10,6 +10,7 @@ import type { CapacityEstimate } from '../services/index.ts'
 import type { StackBranchStatus } from '../stacks/index.ts'
 import type { RuleStore } from './ruleStore.ts'
 import type { LoadSample } from './autoscaler.ts'
+import type { FailedRun } from '../backups/index.ts'
 
 export interface AutomationDeps {
   readonly ruleStore: RuleStore
@@ -41,6 +42,10 @@ export interface AutomationDeps {
   readonly backups: {
     /** Returns why a retry would be in vain, or null if it is worth an attempt. Interrupts no service. */
     findObstacle(rule: AutomationRule, caller: Caller): Promise<string | null>
+    /** When the newest backup at the rule's destinations was made. */
+    findNewestTime(rule: AutomationRule): string | undefined
+    /** Whether later backups have made up for the run. Lists the volumes on every node. */
+    isBackedUp(rule: AutomationRule, caller: Caller, run: FailedRun): Promise<boolean>
     describeLastBackup(rule: AutomationRule): string
   }
   /** Returns the alerts that an alert rule has raised since the given cursor, oldest first. */

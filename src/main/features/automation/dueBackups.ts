@@ -3,7 +3,7 @@ import type { AutomationRule, AutomationRun } from '../../../shared/state/automa
 import { toSentence } from '../../../shared/text/strings.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { RuleBackupState } from '../backups/index.ts'
-import { getDueBackup, getRunErrors, isBackupAction, isBackupRule } from './backupRuns.ts'
+import { getDueBackup, getRunErrors, isBackupRule, needsOtherActions } from './backupRuns.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import type { Readiness } from './readiness.ts'
 import type { Runner } from './ruleRunner.ts'
@@ -20,6 +20,7 @@ const PROBE_INTERVAL_MS = 30_000
 const SLOW_PROBE_INTERVAL_MS = 5 * MINUTE_MS
 /** Long enough for a retry to start after a short outage, and short enough to notify within five minutes. */
 const FAILURE_ALERT_DELAY_MS = 150_000
+const MIN_RECOVERY_INTERVAL_MS = 5000
 
 interface Probe {
   /** The failed run that the probe follows. */
@@ -35,6 +36,8 @@ export class DueBackups {
   readonly #readiness: Readiness
   /** Keyed by rule ID. */
   readonly #probes = new Map<string, Probe>()
+  /** Keyed by rule ID. Null while the check is running. */
+  readonly #recoveryCheckedAt = new Map<string, number | null>()
 
   constructor(deps: AutomationDeps, runner: Runner, readiness: Readiness) {
     this.#deps = deps
@@ -79,6 +82,30 @@ export class DueBackups {
     if (probeAgeMs >= (waitedMs < SLOW_PROBE_INTERVAL_MS ? PROBE_INTERVAL_MS : SLOW_PROBE_INTERVAL_MS))
       void this.#probe(rule, due.since, { runId: run.id, endedAt: null, obstacle: probe?.obstacle ?? null })
     return waiting
+  }
+
+  /** Ends the rule's backup failure if its data has been backed up in another way. */
+  checkRecovery(rule: AutomationRule): void {
+    const { ruleStore, backups, caller, isConnected } = this.#deps
+    if (!isBackupRule(rule) || needsOtherActions(rule) || !isConnected(rule.connectionId)) return
+    // A new backup does not make up for a failed test.
+    if (rule.actions.some(({ kind }) => kind === 'backup.test')) return
+    const run = ruleStore.lastResult(rule.id)
+    if (!run?.endedAt || getRunErrors(rule, run).backup === undefined || ruleStore.isRunning(rule.id)) return
+    const newestAt = backups.findNewestTime(rule)
+    const checkedAt = this.#recoveryCheckedAt.get(rule.id)
+    if (newestAt === undefined || newestAt <= run.endedAt || checkedAt === null) return
+    // The result rarely changes long after a backup.
+    const intervalMs = Math.min(SLOW_PROBE_INTERVAL_MS, MIN_RECOVERY_INTERVAL_MS + elapsedMs(newestAt) / 4)
+    if (elapsedMs(checkedAt ?? 0) < intervalMs) return
+    this.#recoveryCheckedAt.set(rule.id, null)
+    const failed = { since: run.dueBackup?.since ?? run.beganAt, failedAt: run.endedAt }
+    void backups
+      .isBackedUp(rule, { ...caller, ruleId: rule.id }, failed)
+      .then((isBackedUp) => (isBackedUp ? ruleStore.markBackedUp(run) : undefined))
+      // The failure stays until a later check succeeds.
+      .catch(() => {})
+      .finally(() => this.#recoveryCheckedAt.set(rule.id, Date.now()))
   }
 
   /** @param run the rule's last result */
@@ -148,14 +175,13 @@ const elapsedMs = (since: string | number): number => Math.abs(Date.now() - new 
 
 /** Returns undefined if no retry is left. */
 function getRetryDelayMs(
-  { actions, when }: AutomationRule,
+  rule: AutomationRule,
   { since, retries }: NonNullable<AutomationRun['dueBackup']>,
 ): number | undefined {
+  const { actions, when } = rule
   if (when.kind !== 'schedule' || (!when.catchUp && elapsedMs(since) > NO_CATCH_UP_WINDOW_MS))
     return undefined
-  // Actions on both sides of a backup may suspend writes. Without them, a retry could save inconsistent data.
-  const others = actions.flatMap((each, index) => (isBackupAction(each) ? [] : index))
-  if (actions.slice(others[0] ?? 0, others.at(-1) ?? 0).some(isBackupAction)) return undefined
+  if (needsOtherActions(rule)) return undefined
   const isDisruptive = actions.some((each) => each.kind === 'backup.create' && each.meanwhile !== 'run')
   const minutes = (isDisruptive ? DISRUPTIVE_RETRY_DELAYS_MINUTES : RETRY_DELAYS_MINUTES)[retries]
   return minutes === undefined ? undefined : minutes * MINUTE_MS

@@ -48,7 +48,7 @@ export function checkRule(
   if (delayMs > 0 && (readyMs < RECOVERY_TIME_MS || Date.now() - Date.parse(problem.since) < delayMs))
     return on ? [{ about, state: 'unknown' }] : []
   const because = isBackupRule(rule)
-    ? `${toSentence(problem.text)} ${backups.describeLastBackup(rule)}`
+    ? `${toSentence(problem.text)} ${backups.describeLastBackup(rule)}`.trim()
     : problem.text
   return [describeFailure(rule, because, false)]
 }

@@ -34,6 +34,7 @@ export interface RuleStore {
    * were deleted.
    */
   finishRun(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: RunOutcome): void
+  markBackedUp(run: Pick<AutomationRun, 'id' | 'ruleId'>): void
   /** Newest first. */
   runs(connectionId: string, limit: number, ruleId?: string): AutomationRun[]
   /** The latest runs of these rules, newest first. */
@@ -207,6 +208,13 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
         }
       }),
     finishRun,
+    markBackedUp: ({ id, ruleId }) =>
+      void write(
+        'update a run',
+        "UPDATE automation_runs SET document = json_set(document, '$.isBackedUp', json('true')) WHERE id = ? AND rule_id = ?",
+        id,
+        ruleId,
+      ),
     runs: (connectionId, limit, ruleId) =>
       runs(
         'rule_id IN (SELECT id FROM automation_rules WHERE connection_id = ? AND id = coalesce(?, id)) ORDER BY id DESC LIMIT ?',

@@ -16,7 +16,7 @@ afterEach(() => void vi.useRealTimers())
 const sleep = (hours: number): void => void vi.advanceTimersByTime(hours * 3_600_000)
 
 async function setup() {
-  const world = { isConnected: true, isSettling: false, obstacle: null as string | null }
+  const world = { isConnected: true, isSettling: false, isBackedUp: false, obstacle: null as string | null }
   const {
     deps,
     database,
@@ -25,7 +25,12 @@ async function setup() {
   } = await testAutomation({
     isConnected: () => world.isConnected,
     isSettling: () => world.isSettling,
-    backups: { findObstacle: async () => world.obstacle, describeLastBackup: () => '' },
+    backups: {
+      findNewestTime: () => new Date().toISOString(),
+      isBackedUp: async () => world.isBackedUp,
+      findObstacle: async () => world.obstacle,
+      describeLastBackup: () => '',
+    },
   })
   database.exec('PRAGMA synchronous = OFF')
   let automation = first
@@ -57,6 +62,25 @@ async function setup() {
 }
 
 describe('a scheduled backup', () => {
+  test.each([
+    ['ok', [backup]],
+    ['failed', [restart, backup, restart]],
+  ])('is %s after a failure, a manual backup and a restart', async (state, actions) => {
+    const { add, pass, finish, world, backupState, startAgain } = await setup()
+    add('3:00', actions)
+    await pass(1)
+    world.obstacle = 'node2 is down.'
+    for (const each of actions) await finish(each === backup ? FAILED : undefined)
+    await pass(4)
+    expect(backupState()?.state).toBe('failed')
+    world.isBackedUp = true
+    await pass(1)
+    world.isBackedUp = false
+    startAgain()
+    await pass(4)
+    expect(backupState()?.state).toBe(state)
+  })
+
   test.each(['failure', 'quit', 'crash'])('is retried quietly after a %s', async (cause) => {
     const { add, pass, finish, first, startAgain, run, backupState, ruleFailures } = await setup()
     add('3:00', [backup])

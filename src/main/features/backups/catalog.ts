@@ -21,6 +21,7 @@ import { createDefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import { readSettings, type SettingsDeps } from './clusterDefinitions/readSettings.ts'
 import { createDestinationStore } from './storage/destinationStore.ts'
 import { createDestinationMonitor, MONITOR_INTERVAL_MS } from './storage/destinationMonitor.ts'
+import { isBackedUp, type FailedRun } from './create/isBackedUp.ts'
 import { findObstacle } from './create/retryPlan.ts'
 import {
   backupActionsOf,
@@ -133,15 +134,15 @@ export function openCatalog(
     const swarm = clusters.connection(connectionId)
     return backupStore.listCached().filter((backup) => belongsTo(backup, swarm))
   }
+  const openContext = async ({ connectionId }: AutomationRule, caller: Caller, signal: AbortSignal) => ({
+    engine: await clusters.engine(connectionId, signal),
+    tools: extendTools(tools(clusters.connection(connectionId), caller)),
+    signal,
+  })
   const findRetryObstacle = async (rule: AutomationRule, caller: Caller): Promise<string | null> => {
     const signal = withTimeout(work.signal, RETRY_PROBE_TIMEOUT_MS)
     try {
-      const engine = await clusters.engine(rule.connectionId, signal)
-      const context = {
-        engine,
-        tools: extendTools(tools(clusters.connection(rule.connectionId), caller)),
-        signal,
-      }
+      const context = await openContext(rule, caller, signal)
       return await findObstacle(backupActionsOf(rule), context, (name) =>
         monitor.assertWritable(name, signal),
       )
@@ -161,6 +162,7 @@ export function openCatalog(
       ...checkDestinations({
         rules: active,
         stored: own,
+        state,
         destinations: destinationStore
           .list()
           .filter(
@@ -222,7 +224,20 @@ export function openCatalog(
     failures,
     findRetryObstacle,
     describeLastBackup: (rule: AutomationRule) =>
-      describeLastBackup(selectBackupsOf(rule, listOwn(rule.connectionId))),
+      describeLastBackup(selectBackupsOf(rule, listOwn(rule.connectionId)), {
+        state: clusters.snapshot(rule.connectionId),
+        isListed: destinationStore
+          .list()
+          .every(({ name, seenAt }) => seenAt !== null || !writesTo(rule, name)),
+      }),
+    findNewestTime: (rule: AutomationRule) =>
+      listOwn(rule.connectionId).find(({ destination }) => writesTo(rule, destination))?.createdAt,
+    isBackedUp: async (rule: AutomationRule, caller: Caller, run: FailedRun) => {
+      const context = await openContext(rule, caller, withTimeout(work.signal, RETRY_PROBE_TIMEOUT_MS))
+      // A backup from before the clock was set back only looks new.
+      const stored = listOwn(rule.connectionId).filter(({ createdAt }) => Date.parse(createdAt) <= Date.now())
+      return isBackedUp(backupActionsOf(rule), run, stored, context)
+    },
     background,
     /** Cleans up after operations that were interrupted when a previous process exited. */
     cutOff: (interrupted: ReadonlyArray<{ readonly operation: Operation }>) => {

@@ -10,6 +10,7 @@ import {
 } from './destinationChecks.ts'
 import { createDestinationMonitor, MONITOR_INTERVAL_MS } from './storage/destinationMonitor.ts'
 import type { StoredDestination } from './storage/destinationStore.ts'
+import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
 
 const { signal } = new AbortController()
 const place = {
@@ -43,7 +44,7 @@ function setup(error: AppError | null) {
     name: 'offsite',
     place,
     encrypted: false,
-    seenAt: null,
+    seenAt: since,
     problem: error?.toData() ?? null,
   }
   const recordProblem = (_: string, each: AppError | null): void =>
@@ -64,10 +65,11 @@ function setup(error: AppError | null) {
     checkDestinations({
       rules: states.map(ruleWith),
       destinations: [saved],
+      state: null,
       stored: [yesterday],
       isDown: (each) => monitor.isDown(each, 0),
     })[0]
-  return { world, open, monitor, check }
+  return { saved, world, open, monitor, check }
 }
 const pass = (minutes: number) => vi.advanceTimersByTimeAsync(minutes * 60_000)
 
@@ -114,5 +116,28 @@ test('does not repeat a rejected login before the regular check', async () => {
 
 test('the last good backup is of the data that failed, and is not damaged', () => {
   const newer = [backupAt(since, { dataId: 'other' }), backupAt(since, { fileProblem: 'missing' })]
-  expect(describeLastBackup([...newer, yesterday], since)).toBe('Last good backup: 26 hours ago.')
+  expect(describeLastBackup([...newer, yesterday], { state: null, isListed: true, dueSince: since })).toBe(
+    'Last good backup: 26 hours ago.',
+  )
+})
+
+test('lists a new destination at once, and names no last backup until then', async () => {
+  const { saved, open, check } = setup(null)
+  saved.seenAt = null
+  expect(check(FAILED)).toMatchObject({ because: 'It broke.' })
+  await pass(1)
+  expect(open).toHaveBeenCalledOnce()
+})
+
+test.each([
+  [['new'], '2 hours'],
+  [['new', 'old'], '26 hours'],
+])('with the nodes %s, the last good backup is %s old', (hostnames, age) => {
+  const state = {
+    ...sampleState({ nodes: hostnames.map((id) => sampleNode({ id, hostname: id })) }),
+    synced: true,
+  }
+  const on = (node: string, at: string) => backupAt(at, { node, dataId: node, service: null })
+  const backups = [on('new', since), on('old', yesterday.createdAt)]
+  expect(describeLastBackup(backups, { state, isListed: true, dueSince: since })).toContain(age)
 })

@@ -13,6 +13,8 @@ import type { StoredBackup } from './backupTypes.ts'
 import { dataIdOfBackup } from './inventory/backupIdentity.ts'
 import { maskError } from './storage/destinationPrivacy.ts'
 import type { StoredDestination } from './storage/destinationStore.ts'
+import { isInUse } from './inventory/backupStatus.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
 
 /** `unknown` means that the backup is due, and may still succeed soon. */
 export type RuleBackupState =
@@ -37,7 +39,10 @@ export interface ActiveRule {
   readonly backup: RuleBackupState
 }
 
+type Cluster = Pick<ClusterState, 'synced' | 'services' | 'nodes'>
+
 interface CheckInput {
+  readonly state: Cluster | null
   readonly rules: readonly ActiveRule[]
   /** The saved destinations that the cluster's rules or backups use. */
   readonly destinations: readonly StoredDestination[]
@@ -49,7 +54,7 @@ interface CheckInput {
 export const backupActionsOf = ({ actions }: Pick<ActiveRule, 'actions'>) =>
   actions.filter((action) => action.kind === 'backup.create')
 
-export const writesTo = (rule: ActiveRule, name: string | undefined): boolean =>
+export const writesTo = (rule: Pick<ActiveRule, 'actions'>, name: string | undefined): boolean =>
   backupActionsOf(rule).some(({ destination }) => destination === name)
 
 export function checkDestinations(input: CheckInput): WorkCheck[] {
@@ -64,7 +69,10 @@ export function checkDestinations(input: CheckInput): WorkCheck[] {
 
 const failureAt = (target: string) => ({ what: 'automation', target, isBackup: true }) as const
 
-function checkWrites(name: string, { rules: all, destinations, stored, isDown }: CheckInput): WorkCheck {
+function checkWrites(
+  name: string,
+  { rules: all, destinations, stored, state, isDown }: CheckInput,
+): WorkCheck {
   const rules = all.filter((rule) => writesTo(rule, name))
   // The key changes with the rules, so that removing a failed rule does not count as a recovery.
   const ids = rules.map(({ id }) => id).sort()
@@ -75,6 +83,7 @@ function checkWrites(name: string, { rules: all, destinations, stored, isDown }:
       ? maskError(AppError.fromData(saved.problem), saved).message
       : null
   const backups = stored.filter(({ destination }) => destination === name)
+  const isListed = saved?.seenAt !== null
   for (const rule of rules) {
     const { id, backup } = rule
     if (!('cause' in backup)) continue
@@ -87,7 +96,8 @@ function checkWrites(name: string, { rules: all, destinations, stored, isDown }:
       ...failureAt(rule.name),
       about,
       text: isFailed ? 'Backup failed' : 'Backup is overdue',
-      because: `${toSentence((isFailed ? outage : null) ?? backup.cause)} ${describeLastBackup(selectBackupsOf(rule, backups), backup.since)}`,
+      because:
+        `${toSentence((isFailed ? outage : null) ?? backup.cause)} ${describeLastBackup(selectBackupsOf(rule, backups), { state, isListed, dueSince: backup.since })}`.trim(),
       rule: { id, name: rule.name },
     }
   }
@@ -98,7 +108,7 @@ function checkWrites(name: string, { rules: all, destinations, stored, isDown }:
     ...failureAt(name),
     about,
     text: isDue ? 'Backup failed' : 'Backups cannot be stored',
-    because: `${outage} ${describeLastBackup(backups)}`,
+    because: `${outage} ${describeLastBackup(backups, { state, isListed })}`.trim(),
   }
 }
 
@@ -124,14 +134,35 @@ export const selectBackupsOf = (
       ),
   )
 
-/**
- * @param backups newest first
- * @param dueSince if only some of the data has been backed up since this time, the rest is described
- */
-export function describeLastBackup(backups: readonly StoredBackup[], dueSince = ''): string {
-  const times = [...Map.groupBy(backups.filter(isSound), dataIdOfBackup).values()].flatMap(
-    ([newest]) => newest?.createdAt ?? [],
+interface LastBackupOptions {
+  readonly state: Cluster | null
+  /** False if this installation has never listed the destination, which may have more backups. */
+  readonly isListed: boolean
+  /** If only some of the data has been backed up since this time, the rest is described. */
+  readonly dueSince?: string
+}
+
+/** Leaves out data that no service uses, and a removed node's copy of data that is now on another node. */
+function selectInUse(newest: readonly StoredBackup[], state: Cluster | null): readonly StoredBackup[] {
+  if (state?.synced !== true) return newest
+  const hostnames = new Set([...state.nodes.values()].map(({ hostname }) => hostname))
+  const byName = Map.groupBy(newest, ({ name }) => name)
+  const used = newest.filter(
+    (each) => (hostnames.has(each.node) || byName.get(each.name)?.[0] === each) && isInUse([each], state),
   )
+  return used.length > 0 ? used : newest
+}
+
+/** @param backups newest first */
+export function describeLastBackup(
+  backups: readonly StoredBackup[],
+  { state, isListed, dueSince = '' }: LastBackupOptions,
+): string {
+  if (!isListed) return ''
+  const newest = [...Map.groupBy(backups.filter(isSound), dataIdOfBackup).values()].flatMap(
+    ([first]) => first ?? [],
+  )
+  const times = selectInUse(newest, state).map(({ createdAt }) => createdAt)
   const time = times.find((each) => each < dueSince) ?? times[0]
   return `Last good backup: ${time === undefined ? 'none' : `${formatBackupAge(time)} ago`}.`
 }

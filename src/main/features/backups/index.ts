@@ -11,6 +11,7 @@ import type { VolumeRelocation } from '../storage/index.ts'
 import { MARKER_FILE } from './storage/destinations.ts'
 import { DEMO_PASSPHRASE } from './encryption/demoEncryption.ts'
 import { backupActions } from './actions.ts'
+import type { FailedRun } from './create/isBackedUp.ts'
 import { openCatalog, type BackupsFeatureDeps } from './catalog.ts'
 
 export { databaseError } from './databases/databaseErrors.ts'
@@ -20,6 +21,7 @@ export { dumpDatabase } from './databases/dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './databases/loadDatabase.ts'
 export { checkDiskSpace, getFreeDiskBytes } from './diskSpace.ts'
 export { formatBackupAge, type ActiveRule, type RuleBackupState } from './destinationChecks.ts'
+export type { FailedRun }
 export type { BackupTools } from './backupTools.ts'
 export type { HostSummaries } from './inventory/hostSummaries.ts'
 export type { StoredBackup } from './backupTypes.ts'
@@ -103,6 +105,9 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     forRules: {
       findObstacle: async (rule: AutomationRule, caller: Caller) =>
         catalogOf(rule.connectionId).findRetryObstacle(rule, caller),
+      findNewestTime: (rule: AutomationRule) => catalogOf(rule.connectionId).findNewestTime(rule),
+      isBackedUp: async (rule: AutomationRule, caller: Caller, run: FailedRun) =>
+        catalogOf(rule.connectionId).isBackedUp(rule, caller, run),
       describeLastBackup: (rule: AutomationRule) => catalogOf(rule.connectionId).describeLastBackup(rule),
     },
     moveHistory: (connectionId: string, relocation: VolumeRelocation): void =>

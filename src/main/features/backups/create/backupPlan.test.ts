@@ -11,6 +11,7 @@ import {
   volume,
 } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { describePlan } from './previewBackup.ts'
+import { findUnmountedShares } from '../inventory/findClusterData.ts'
 
 const allData = { sources: [], meanwhile: 'run' as const }
 const only = (...sources: DataSource[]) => ({ ...allData, sources })
@@ -100,7 +101,16 @@ describe('a share', () => {
       Target: '/m',
       VolumeOptions: { DriverConfig: { Options: NFS_OPTIONS } },
     }
-    expect(kinds(planBackup(inventory([service('api', [mount])], []), allData))).toEqual(['missing media'])
+    const found = inventory([service('api', [mount])], [])
+    expect(kinds(planBackup(found, allData))).toEqual(['missing media'])
+    expect(planBackup(found, { ...allData, exclude: ['media'] }).items).toEqual([])
+    expect(findUnmountedShares(found.state, found.volumes)).toMatchObject([
+      {
+        name: 'media',
+        share: expect.any(String),
+        missingMount: { hint: expect.stringContaining('Start api') },
+      },
+    ])
   })
 })
 

@@ -16,6 +16,7 @@ import {
   findReaders,
   describeVolume,
   findData,
+  findUnmountedShares,
   findUnsupported,
   isExcluded,
   isRunningOn,
@@ -169,7 +170,9 @@ export function planBackup(
         ? []
         : itemsOf(each.source, context),
     ),
-    ...(failed.length > 0 ? failed : findUnmountedShares(services, context)),
+    ...(failed.length > 0
+      ? failed
+      : planUnmountedShares(services, context).filter((item) => !exclude.includes(nameOf(item)))),
   ]).map(withOmitted)
   const containerPaths = listPaths(data.filter(({ containers }) => containers !== undefined))
   return {
@@ -346,6 +349,10 @@ function planVolume(
     : (volumes.find((each) => each.name === name) ?? folder)
   const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
   if (volume === undefined || on === undefined) {
+    const [unmounted] = volume
+      ? planUnmountedShares(servicesOf(volume, state), { state, volumes: [volume] })
+      : []
+    if (unmounted !== undefined) return unmounted
     if (node === undefined)
       return missingItem(name, volumeNotFoundError(name, reference, 'The node is no longer in the swarm.'))
     return missingItem(
@@ -441,20 +448,15 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
   })
 }
 
-/**
- * Reports network shares that a service uses, but whose Docker volume does not exist on any node. This can
- * happen after a volume prune.
- */
-const findUnmountedShares = (services: readonly Service[], { state, volumes }: Context): BackupItem[] =>
-  volumes.flatMap((volume) => {
-    if (volume.on.length > 0 || (volume.kind !== 'nfs' && volume.kind !== 'cifs')) return []
-    const user = servicesOf(volume, state).find((each) => services.includes(each))
-    // Skip templated volume names, such as those with {{.Task.Slot}}, because nodes list only the expanded names.
-    if (user === undefined || volume.name.includes('{{')) return []
-    const hint = `Start ${user.name}, or exclude it with the service label swarmdeck.backup=false.`
-    const message = `The shared volume ${volume.name} was not found on any reachable node.`
-    return missingItem(volume.name, new AppError('engine.notFound', message, { hint }))
-  })
+const planUnmountedShares = (
+  services: readonly Service[],
+  { state, volumes }: Pick<Context, 'state' | 'volumes'>,
+): BackupItem[] =>
+  findUnmountedShares(state, volumes)
+    .filter((share) => services.some(({ name }) => share.services.includes(name)))
+    .map(({ name, missingMount: { message, hint } }) =>
+      missingItem(name, new AppError('engine.notFound', message, { hint })),
+    )
 
 const volumeNotFoundError = (volume: string, node: string, why = ''): AppError =>
   isHostPath(volume)

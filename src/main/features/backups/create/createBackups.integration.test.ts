@@ -31,6 +31,7 @@ import type { BackupAction } from './backupPlan.ts'
 import { findObstacle } from './retryPlan.ts'
 import { createBackups } from './createBackups.ts'
 import * as unpausing from './scheduleUnpause.ts'
+import { isBackedUp } from './isBackedUp.ts'
 
 const { signal } = new AbortController()
 const POSTGRES = { image: 'postgres:16' }
@@ -563,4 +564,28 @@ test.each([
   await backUp({ sources: [{ kind: 'database', service: 'db' }], meanwhile: 'run' })
   expect([stored.map(({ kind }) => kind), reads]).toEqual([kinds, states])
   expect(stored[0]).toMatchObject({ configOptions: ['--port=1'], onlyDatabase: 'shop' })
+})
+
+const DURING_RUN = { createdAt: '2025-12-31T00:30:00.000Z' }
+test.each([
+  ['all data is newer', {}, {}, true],
+  ['the data that the run missed is newer', DURING_RUN, {}, true],
+  ['the run made all backups', DURING_RUN, DURING_RUN, false],
+  ['one backup is older than the run', { createdAt: '2025-01-01T00:00:00.000Z' }, {}, false],
+  ['one backup is at another destination', { destination: 'other' }, {}, false],
+  ['one backup is inconsistent', { inconsistent: true }, {}, false],
+  ['one service ran without its data', { withoutData: true }, {}, false],
+] as const)('checks whether a failed run is made up for if %s', async (_, first, second, expected) => {
+  swarm.addService('web', ['data:/data', 'files:/files'])
+  await backUp()
+  const backups = stored.map((each, index) => ({
+    ...each,
+    destination: 'nas',
+    ...(index === 0 ? first : second),
+  }))
+  const action: BackupAction = { kind: 'backup.create', destination: 'nas', sources: [], meanwhile: 'run' }
+  const run = { since: '2025-12-31T00:00:00.000Z', failedAt: '2025-12-31T01:00:00.000Z' }
+  expect(await isBackedUp([action], run, backups, swarm.context(RULE))).toBe(expected)
+  const missing: BackupAction = { ...action, sources: [{ kind: 'database', service: 'gone' }] }
+  expect(await isBackedUp([action, missing], run, backups, swarm.context(RULE))).toBe(false)
 })

@@ -6,6 +6,7 @@ import type { StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
 import { service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { shareOf } from '../../../../shared/storage/shareLocation.ts'
+import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-12-23T12:00:00Z') }))
 afterEach(() => void vi.useRealTimers())
@@ -241,3 +242,27 @@ test('an old backup is out of date unless a schedule allows its age', () => {
     'backedUp',
   ])
 })
+
+test.each([
+  [[], true],
+  [['node.hostname==node4'], false],
+])(
+  'a database that left a lost node, with the constraints %j, is advised a restore: %s',
+  (constraints, isAdvised) => {
+    const database = {
+      ...data,
+      source: { kind: 'database', service: 'db' },
+      kind: 'postgres',
+      name: 'db',
+    } as const
+    const [row] = getBackupStatuses(
+      prod,
+      [],
+      { data: [database], nodes: [{ nodeId: 'n4', hostname: 'node4', state: 'read', error: null }] },
+      [backupAt(NOW, { kind: 'postgres', name: 'db', dataId: 'database:db', node: 'lost' })],
+      [],
+      sampleState({ services: [sampleService({ name: 'db', constraints })] }),
+    )
+    expect([row?.state, row?.why?.includes('restore the backup')]).toEqual(['outOfDate', isAdvised])
+  },
+)

@@ -38,6 +38,7 @@ import {
 import { findCurrentTest } from '../maintenance/testSchedule.ts'
 import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
 import { matchLeftData } from './leftData.ts'
+import { isPinned } from '../../../../shared/swarm/dataPin.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -55,6 +56,7 @@ export interface BackupRule {
   readonly failed: string | null
 }
 
+type Cluster = SwarmObjects & Pick<ClusterState, 'dataFacts'>
 type Status = Pick<DataWithBackups, 'state' | 'why' | 'isUnscheduled'>
 
 /**
@@ -69,7 +71,7 @@ export function getBackupStatuses(
   { data, nodes, ended = true }: Pick<DataSnapshot, 'data' | 'nodes'> & { readonly ended?: boolean },
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
-  state: SwarmObjects | null = null,
+  state: Cluster | null = null,
 ): DataWithBackups[] {
   const ownBackups = backups.filter((backup) => belongsTo(backup, swarm))
   const backupsByDataId = Map.groupBy(ownBackups, dataIdOfBackup)
@@ -109,7 +111,7 @@ export function getBackupStatuses(
       each.containers !== undefined && rules.some(({ containerFolders }) => containerFolders === false)
     const excluded = each.excluded || ((inScope.length > 0 || isDeclined) && matchingRules.length === 0)
     const ownStatus =
-      getLostDatabaseStatus(each, series, isLost) ??
+      getLostDatabaseStatus(each, series, isLost, state) ??
       computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
     const status =
       ownStatus.state === 'backedUp' || ownStatus.isUnscheduled === true
@@ -178,6 +180,7 @@ function getLostDatabaseStatus(
   data: ClusterData,
   series: readonly StoredBackup[],
   isLost: (node: string) => boolean,
+  state: Cluster | null,
 ): Status | null {
   const [newest] = series
   if (data.kind === 'volume' || newest === undefined) return null
@@ -188,9 +191,22 @@ function getLostDatabaseStatus(
       why: `${node} cannot be reached. If the node is lost, restore this database on another node.`,
     }
   if (!isLost(newest.node)) return null
+  const service = [...(state?.services.values() ?? [])].find(({ name }) => name === data.name)
+  const wasRestored = state?.dataFacts?.moves.some(
+    ({ at, services, target }) =>
+      at > newest.createdAt &&
+      services.includes(data.name) &&
+      target.reference === node &&
+      target.volume === service?.database?.dumpedVolume,
+  )
+  if (wasRestored === true) return null
+  // A restore by another installation shows only as a pin. Restoring again would discard the new writes.
+  const wasPlaced =
+    state !== null && service?.withoutData.length === 0 && isPinned(service.constraints, state.nodes)
+  const advice = wasPlaced ? '' : ' If the service started without its data, restore the backup.'
   return {
     state: 'outOfDate',
-    why: `The database now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If the service started without its data, restore the backup.`,
+    why: `The database now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached.${advice}`,
   }
 }
 

@@ -225,3 +225,32 @@ const isDumped = ({ database, mode }: Service, target: string): boolean =>
 
 export const describeMount = ({ service, kind, source, target }: UnsupportedMount): string =>
   `${service} at ${target} (${{ bind: `bind mount of ${source}`, anonymous: 'anonymous volume', cluster: `cluster volume ${source}` }[kind]})`
+
+/** Finds the shares of services whose Docker volume is on no node, as after a prune or the loss of a node. */
+export const findUnmountedShares = (state: SwarmObjects, volumes: readonly Volume[]) =>
+  volumes.flatMap((volume) => {
+    const { name, stack, kind, on } = volume
+    // Nodes list only the expanded form of a templated name, such as one with {{.Task.Slot}}.
+    if (on.length > 0 || (kind !== 'nfs' && kind !== 'cifs') || name.includes('{{')) return []
+    const users = servicesOf(volume, state)
+    const user = users.find((each) => !isExcluded(each))
+    if (user === undefined) return []
+    return {
+      // Any node can read a share.
+      source: { kind: 'volume', volume: name, node: state.nodes.keys().next().value ?? '' },
+      kind: 'volume',
+      name,
+      services: users.map((each) => each.name),
+      stack: stack ?? user.stack,
+      node: null,
+      image: user.image,
+      version: null,
+      sizeBytes: null,
+      excluded: false,
+      share: volume.services.map(({ options }) => shareOf('local', options)).find(Boolean) ?? null,
+      missingMount: {
+        message: `The shared volume ${name} was not found on any reachable node.`,
+        hint: `Start ${user.name}, or exclude it with the service label swarmdeck.backup=false.`,
+      },
+    } satisfies ClusterData
+  })

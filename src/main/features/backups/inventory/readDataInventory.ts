@@ -15,7 +15,13 @@ import {
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from '../create/backupPlan.ts'
 import { addFileCopies } from './addFileCopies.ts'
 import { classifyContainerMounts, listContainerMounts, markContainerDatabases } from './containerData.ts'
-import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findClusterData.ts'
+import {
+  findData,
+  findUnmountedShares,
+  findUnsupported,
+  type DataSnapshot,
+  type OtherMount,
+} from './findClusterData.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import type { Volume } from '../../../../shared/model/data/volume.ts'
@@ -135,13 +141,17 @@ export async function* readData(
     deps,
     includeSizes,
     signal,
-  ))
+  )) {
+    const data = findData(state, [...volumes, ...containerMounts])
+    for (const each of ended ? findUnmountedShares(state, volumes) : [])
+      if (!data.some(({ share }) => share !== null && share === each.share)) data.push(each)
     yield {
       nodes,
-      data: findData(state, [...volumes, ...containerMounts]),
+      data,
       unsupported: findUnsupported(state, volumes, mounts),
       ended,
     }
+  }
 }
 
 /** More ids than this would not fit into the request URL. */

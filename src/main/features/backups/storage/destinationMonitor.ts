@@ -94,7 +94,8 @@ export function createDestinationMonitor({
         const intervalMs =
           outage === undefined ? CHECK_INTERVAL_MS : outage.confirmedAt ? OUTAGE_CHECK_INTERVAL_MS : 0
         const isDue = Math.abs(Date.now() - (checkedAt.get(name) ?? startedAt)) >= intervalMs
-        if (isDue && !checking.has(name)) void refresh(name, signal)
+        const isNew = destination.seenAt === null && problem === null && !checkedAt.has(name)
+        if ((isDue || isNew) && !checking.has(name)) void refresh(name, signal)
       }
     },
     /** @param since only a check that started after this time counts */
