@@ -107,3 +107,14 @@ it('knows after a restart whether a service that was left stopped or paused has 
   for (const about of ['stopped off', 'stopped gone', 'paused helper gone', 'deploy web'])
     expect(observeResumed(about, state)).toBe('removed')
 })
+
+it.each(['networkBroken', 'diskFull'] as const)('%s ends once the node’s server has rejoined', (kind) => {
+  const server = { hostname: 'node2', address: '10.0.0.2' }
+  const old = sampleNode({ ...server, id: 'old', state: 'down', createdAt: '2026-01-01T00:00:00Z' })
+  const rejoined = sampleNode({ ...server, id: 'new', createdAt: '2026-01-02T00:00:00Z' })
+  expect(
+    [[old], [old, rejoined]].map((nodes) =>
+      observeRecovery(kind, 'old', sampleState({ nodes }), () => null, 0),
+    ),
+  ).toEqual(['unknown', 'removed'])
+})

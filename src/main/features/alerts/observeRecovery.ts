@@ -8,6 +8,7 @@ import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
 import type { FindingKind, Recovery } from './observation.ts'
 import type { UsageLookup } from './usageLookup.ts'
 import { findMissingMount } from '../../core/state/health/missingMounts.ts'
+import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
 
 const okIf = (hasEvidence: boolean): Recovery => (hasEvidence ? 'ok' : 'unknown')
 
@@ -23,8 +24,12 @@ export function observeRecovery(
   const service = state.services.get(subject)
   const isInspected = (nodeId: string): boolean =>
     state.pressures?.some((each) => each.kind === 'inspected' && each.id === nodeId) === true
+  // The old entry of a server that has rejoined never becomes ready again.
+  const isReplaced =
+    node?.state === 'down' &&
+    [...state.nodes.values()].some((each) => each.state === 'ready' && replaces(each, node))
   const ofNode = (hasEvidence: boolean): Recovery =>
-    node === undefined ? 'removed' : okIf(hasEvidence && node.state === 'ready')
+    node === undefined || isReplaced ? 'removed' : okIf(hasEvidence && node.state === 'ready')
   const ofService = (hasEvidence: boolean): Recovery =>
     service === undefined || service.health === 'stopped' ? 'removed' : okIf(hasEvidence)
   const isBelow = (metric: Parameters<UsageLookup>[1], { raiseAt }: { raiseAt: number }): boolean =>
