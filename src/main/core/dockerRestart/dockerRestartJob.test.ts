@@ -34,7 +34,7 @@ function machine(...lines: readonly string[]) {
     },
   })
   return {
-    down: new DockerRestartJob('node2', (signal) => host.shell(signal)),
+    down: new DockerRestartJob('node2', (signal) => host.shell(signal), null),
     asked: () => stopRequests,
     /** Sets the status lines that the fake host reports after it receives a stop request. */
     afterStop: (...next: readonly string[]) => {
@@ -169,7 +169,7 @@ it('deletes a working directory that was being created when the user canceled', 
       return { stdout: dir }
     },
   })
-  const restart = new DockerRestartJob('node2', (signal) => host.shell(signal))
+  const restart = new DockerRestartJob('node2', (signal) => host.shell(signal), null)
 
   await expect(runToEnd(restart.start(job, cancel.signal))).rejects.toMatchObject({ name: 'AbortError' })
   expect(await runToEnd(restart.close(never))).toBe(true)
@@ -181,7 +181,7 @@ it('deletes a working directory that was being created when the user canceled', 
 
 it('does not report the working directory as deleted if the response to its creation was lost', async () => {
   const host = fakeHost({ run: () => Promise.reject(new AppError('link.lost', 'The connection was lost.')) })
-  const lost = new DockerRestartJob('node2', (signal) => host.shell(signal))
+  const lost = new DockerRestartJob('node2', (signal) => host.shell(signal), null)
   expect(await runToEnd(lost.close(never))).toBe(true)
   await expect(startJob(lost)).rejects.toMatchObject({ code: 'link.lost' })
   expect(await runToEnd(lost.close(never))).toBe(false)

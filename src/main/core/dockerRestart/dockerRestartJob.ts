@@ -26,10 +26,13 @@ export type JobResult =
   | { readonly kind: 'reached'; readonly status: JobStatus }
   | { readonly kind: 'running'; readonly error: AppError | null }
 
+type PinServices = (signal: AbortSignal) => AsyncGenerator<StepProgress, void>
+
 /** Controls a job that stops Docker on a node. Also creates and deletes the job's working directory there. */
 export class DockerRestartJob {
   readonly machine: string
   readonly #shell: (signal: AbortSignal) => Promise<Shell>
+  readonly #pinServices: PinServices | null
   #workDir: WorkDir | null = null
   /** A request to create the directory failed. The node may have created it anyway, under an unknown name. */
   #hasLostWorkDir = false
@@ -45,8 +48,15 @@ export class DockerRestartJob {
   /**
    * @param nodeName the node name to use in messages
    * @param shell called for every request, so that a lost connection can be reopened
+   * @param pinServices keeps the node's services with their data. Pass null only if the swarm cannot be changed, or
+   * if the node has just joined or has already dropped out.
    */
-  constructor(nodeName: string, shell: (signal: AbortSignal) => Promise<Shell>) {
+  constructor(
+    nodeName: string,
+    shell: (signal: AbortSignal) => Promise<Shell>,
+    pinServices: PinServices | null,
+  ) {
+    this.#pinServices = pinServices
     this.machine = nodeName
     this.#shell = shell
   }
@@ -91,6 +101,7 @@ export class DockerRestartJob {
    * aborted. If the user cancels, `waitForPhase` stops the job afterward.
    */
   async *start(job: Job, signal: AbortSignal): AsyncGenerator<StepProgress> {
+    if (this.#pinServices !== null) yield* this.#pinServices(signal)
     const workDir = await this.getWorkDir(job.rootDir, signal)
     signal.throwIfAborted()
     const token = randomBytes(6).toString('hex')

@@ -80,6 +80,7 @@ export async function* repairOverlays(context: NodeContext): Work {
   const { step } = createOverlayRepair({
     name: node.hostname,
     host,
+    journal: tools.replicaJournal.pins,
     stopped: () => machine,
     mayStop: () => runToEnd(waitForQuorum(context, signal)).then(() => true),
   })

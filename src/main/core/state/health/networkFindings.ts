@@ -9,6 +9,7 @@ import {
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
+import { joinNames } from '../../../../shared/text/strings.ts'
 
 type NetworkFinding = Pick<
   HealthReason,
@@ -59,7 +60,8 @@ function computeFindings(
     const isSender = key.startsWith('from ')
     const id = isSender ? first.from : first.to
     const others = group.map((route) => nameOf(isSender ? route.to : route.from))
-    const peerNames = others.length > MAX_NAMES ? `${others.length} other nodes` : others.join(' and ')
+    const peerNames =
+      others.length > MAX_NAMES ? `${others.length} other nodes` : joinNames(others, MAX_NAMES)
     const portLabel = formatTraffic(first.label)
     const affected = [
       ...new Set(

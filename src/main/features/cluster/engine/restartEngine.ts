@@ -74,7 +74,7 @@ export function createRestartStep(
   machine: RaftNodeInfo,
   host: (signal: AbortSignal) => Promise<Host>,
 ): StartStep {
-  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal))
+  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal), null)
   const step: Step = {
     title: `Restart Docker on ${name}`,
     run: (_, signal) => restart(job, machine, signal),

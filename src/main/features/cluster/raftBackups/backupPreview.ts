@@ -117,7 +117,7 @@ function taskConsequence(tasks: number, singleReplicaCount: number, name: string
   return consequence(
     'warn',
     `${pluralize(tasks, 'task')} will stop on ${name}.`,
-    `Swarm will restart each task on this node or another.${singleReplicaNote} Drain the node first to avoid downtime.`,
+    `Swarm will restart each task, and services with local data will stay with it.${singleReplicaNote}`,
   )
 }
 

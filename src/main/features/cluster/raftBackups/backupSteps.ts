@@ -32,6 +32,7 @@ import {
 import { changes } from '../raftState/stateChangeScripts.ts'
 import { downloadArchive, reportProgress } from '../raftState/archiveTransfer.ts'
 import type { ClusterTools } from '../clusterTools.ts'
+import { createRestartPins } from '../engine/restartPins.ts'
 
 export interface BackupContext {
   readonly node: SwarmNode
@@ -52,14 +53,16 @@ export function backupSteps(
     nodeHost,
     backups,
     backupKeys,
-  }: Pick<ClusterTools, 'connection' | 'nodeHost' | 'backups' | 'backupKeys'>,
+    replicaJournal,
+  }: Pick<ClusterTools, 'connection' | 'nodeHost' | 'backups' | 'backupKeys' | 'replicaJournal'>,
 ): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { node } = context
   const { hostname: name } = node
   const host = (signal: AbortSignal) => nodeHost(node.id, signal)
   const shell = async (signal: AbortSignal): Promise<Shell> => (await host(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
-  const job = new DockerRestartJob(name, shell)
+  const pins = createRestartPins(engine, replicaJournal.pins)
+  const job = new DockerRestartJob(name, shell, pins.add)
   let nodeInfo: (RaftNodeInfo & { readonly service: EngineService }) | null = null
   let wasStopped = false
   let hasRejoined = false
@@ -188,6 +191,7 @@ export function backupSteps(
   const overlays = createOverlayRepair({
     name,
     host,
+    journal: replicaJournal.pins,
     stopped: () => (wasStopped ? nodeInfo : null),
     mayStop: async (tools, signal) =>
       context.consent || (await readRemainingQuorum(tools, signal)).keepsQuorum,
@@ -204,8 +208,7 @@ export function backupSteps(
     start,
     rejoin,
     download,
-    cleanUp,
-    ...(context.key === '' ? [] : [overlays.step]),
+    ...(context.key === '' ? [pins.releaseAfter(cleanUp)] : [cleanUp, pins.releaseAfter(overlays.step)]),
     ready,
   ]
   return {

@@ -47,7 +47,7 @@ export function forceNewClusterSteps(
   const { name } = membership
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
-  const job = new DockerRestartJob(name, shell)
+  const job = new DockerRestartJob(name, shell, null)
   const addresses = addressesOf(survivor, requested)
   let isPrepared = false
   let isLeader = false

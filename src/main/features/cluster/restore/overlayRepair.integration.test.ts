@@ -41,6 +41,7 @@ async function runStep(mayStop: boolean): Promise<Outcome> {
   const { step } = createOverlayRepair({
     name: 'node1',
     host: async () => host,
+    journal: undefined,
     stopped: () => machine,
     mayStop: async () => mayStop,
   })

@@ -13,9 +13,12 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { StepProgress, Step } from '../../../core/actions/steps.ts'
 import { createRejoinCheck, waitForMembership } from '../engine/restartChecks.ts'
 import { restart } from '../engine/restartEngine.ts'
+import { createRestartPins } from '../engine/restartPins.ts'
+import type { PinJournal } from '../../../core/actions/actionTools.ts'
 
 interface OverlayRepairOptions {
   readonly name: string
+  readonly journal: PinJournal | undefined
   readonly host: (signal: AbortSignal) => Promise<Host>
   /**
    * Returns the node's details if an earlier step stopped Docker. Otherwise returns null, and the repair is
@@ -33,13 +36,14 @@ const RESTART_TIMEOUT_MS = 10 * 60_000
  * Creates the repair step. The returned `pendingMessage` function returns a warning if Docker may still be
  * stopped.
  */
-export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
+export function createOverlayRepair({ name, host, journal, stopped, mayStop }: OverlayRepairOptions): {
   readonly step: Step
   readonly pendingMessage: () => string | null
   readonly leftovers: () => string[]
 } {
-  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal))
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
+  const pins = createRestartPins(engine, journal)
+  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal), pins.add)
   const step: Step = {
     title: `Check overlay networking on ${name}`,
     always: true,
@@ -66,7 +70,11 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
       }
     },
   }
-  return { step, pendingMessage: () => job.pendingMessage, leftovers: () => job.leftovers }
+  return {
+    step: pins.releaseAfter(step),
+    pendingMessage: () => job.pendingMessage,
+    leftovers: () => job.leftovers,
+  }
 
   /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
   async function* restartAndUnlock(machine: RaftNodeInfo): AsyncGenerator<StepProgress> {

@@ -72,7 +72,7 @@ export function restoreSteps(
   const { name } = membership
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
-  const job = new DockerRestartJob(name, shell)
+  const job = new DockerRestartJob(name, shell, null)
   const previousStateFolder = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
   let checkResult: CheckResult | null = null
   let adaptedState: AdaptedState | null = null

@@ -15,6 +15,7 @@ import { inferStateFromError } from '../recovery/diagnoseQuorum.ts'
 import { createOverlayRepair } from '../restore/overlayRepair.ts'
 import { sendKeyIfLocked, waitForLeader, type ReachedManager } from './unlockManager.ts'
 import { planUnlock, type UnlockAction, type UnlockPlan } from './unlockPlan.ts'
+import type { PinJournal } from '../../../core/actions/actionTools.ts'
 
 const LEADER_TIMEOUT_MS = 30_000
 /** Managers that start together can need several elections. */
@@ -47,7 +48,12 @@ export async function runUnlock(
       kind: 'steps',
       run: (stepTools, stopSignal) =>
         action.allManagers === true || connected === null
-          ? unlockAll([...(connected === null ? [] : [connected]), ...others], stepTools, stopSignal)
+          ? unlockAll(
+              [...(connected === null ? [] : [connected]), ...others],
+              tools.replicaJournal.pins,
+              stepTools,
+              stopSignal,
+            )
           : followConnected(connected, stepTools, stopSignal),
     },
     warnings: [],
@@ -107,6 +113,7 @@ function followConnected(
 
 function unlockAll(
   targets: readonly Target[],
+  journal: PinJournal | undefined,
   tools: StepTools,
   signal: AbortSignal,
 ): AsyncIterable<StepStatus> {
@@ -160,7 +167,7 @@ function unlockAll(
       await allJoined
       const release = await restarts.acquire(signal)
       try {
-        yield* repairOverlays(name, manager, tools, signal)
+        yield* repairOverlays(name, manager, journal, tools, signal)
       } finally {
         release()
       }
@@ -188,13 +195,20 @@ function unlockAll(
 async function* repairOverlays(
   name: string,
   { host, engine }: ReachedManager,
+  journal: PinJournal | undefined,
   tools: StepTools,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress> {
   const shell = async (each: AbortSignal) => (await host(each)).shell(each)
   try {
     const machine = yield* inspectWithRetry(engine, shell, signal)
-    const { step } = createOverlayRepair({ name, host, stopped: () => machine, mayStop: async () => true })
+    const { step } = createOverlayRepair({
+      name,
+      host,
+      journal,
+      stopped: () => machine,
+      mayStop: async () => true,
+    })
     const outcome = yield* step.run(tools, signal)
     if (outcome.state === 'failed') throw outcome.error
   } catch (cause) {

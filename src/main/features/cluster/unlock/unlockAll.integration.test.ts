@@ -5,8 +5,9 @@ import type { AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeRestartOutput } from '../../../../testing/cluster/dockerRestartFixture.ts'
 import { createTestSwarm, follow, keysWith, run } from '../../../../testing/cluster/swarmActionFixture.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { managerNode, unlockKey } from '../../../../testing/engine/swarmObjects.ts'
+import { managerNode, rawService, rawTask, unlockKey } from '../../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
+import type { Pin, PinJournal } from '../../../core/actions/actionTools.ts'
 
 beforeAll(startFastClock)
 
@@ -143,6 +144,38 @@ describe('unlocking all managers', () => {
     managers[1].overlays = false
     expect((await unlock())?.state).toBe('converged')
     expect([managers[1].overlays, states()]).toEqual([true, 'active active active'])
+  })
+
+  it('pins only the services with local data for that restart, until their tasks are replaced', async () => {
+    const {
+      managers: [manager],
+      unlock,
+    } = await powerCut()
+    manager.overlays = false
+    const ContainerSpec = { Image: 'web:1', Mounts: [{ Type: 'volume', Source: 'wiki', Target: '/data' }] }
+    const [wiki, web] = [rawService('wiki', 1), rawService('web', 1)]
+    wiki.Spec.TaskTemplate = { ContainerSpec }
+    manager.tasks = [wiki, web].map((service) => {
+      manager.services.set(service.ID, service)
+      const task = rawTask(service.Spec.Name, 1, 'node1')
+      return {
+        ...task,
+        NodeID: 'node1',
+        Spec: service.Spec.TaskTemplate,
+        Status: { ...task.Status, ContainerStatus: { ContainerID: 'stopped' } },
+      }
+    })
+    const saved = new Map<string, Pin>()
+    const released: string[] = []
+    const pins: PinJournal = {
+      get: (id) => saved.get(id) ?? null,
+      add: (pin) => void saved.set(pin.id, pin),
+      remove: (id) => void saved.delete(id),
+      releaseLater: (id) => void released.push(id),
+    }
+    await unlock(unlockAll, { replicaJournal: { note: () => {}, forget: () => {}, pins } })
+    expect(JSON.stringify(manager.services.get(wiki.ID)?.Spec)).toContain('node.id==node1')
+    expect([[...saved.keys()], released]).toEqual([[wiki.ID], [wiki.ID]])
   })
 
   it('does not send the key to a server that has joined another swarm', async () => {

@@ -12,16 +12,22 @@ const never = new AbortController().signal
 
 /** Tests two nodes whose packets to each other all have the same fate. */
 async function runTest(
-  packets: 'lost' | 'unable' | 'open',
+  packets: 'lost' | 'unable' | 'open' | 'closed',
   previous: NetworkTest | null,
   n2: { advertised?: string; addresses?: string[]; isReachable?: boolean } = {},
 ): Promise<NetworkTest> {
   let received = 0
+  let refusals = 0
   const respond = (command: string): string => {
-    if (command.startsWith('count')) return `Udp: InDatagrams NoPorts InErrors\nUdp: ${received} 0 0`
+    if (command.startsWith('count'))
+      return `Udp: InDatagrams NoPorts InErrors\nUdp: ${received} 0 0\nTcp: OutRsts\nTcp: ${refusals}`
+    if (command.startsWith('connect') && packets === 'closed') {
+      refusals += 3
+      return `refused ${/\d+(\.\d+){3}/.exec(command)?.[0]} 500`
+    }
     if (command.startsWith('connect') && packets === 'open')
       return `open ${/\d+(\.\d+){3}/.exec(command)?.[0]} 500`
-    if (packets === 'open') received += 50
+    if (packets === 'open' || packets === 'closed') received += 50
     return packets === 'unable' ? 'unable' : 'sent'
   }
   const fake = await fakeEngine(bodiesByPath({ '/info': { Swarm: { NodeAddr: n2.advertised } } }))
@@ -77,4 +83,14 @@ test('suspects a node that has moved if it cannot be asked, until it advertises 
   expect(moved.addresses?.[0]?.move).toEqual({ to: '10.0.0.52', isConfirmed: false })
   const asked = await runTest('open', moved, { addresses: ['10.0.0.52'], advertised: '10.0.0.52' })
   expect(asked.addresses?.[0]?.move).toBeUndefined()
+})
+
+test('a closed port is confirmed only after Docker has had time to restart', async () => {
+  const countTests = ({ broken }: NetworkTest) => broken.find(({ port }) => port === 'gossipTcp')?.tests
+  const first = await runTest('closed', null)
+  expect(countTests(await runTest('closed', first))).toBe(1)
+  expect(countTests(await runTest('lost', first))).toBe(2)
+  const since = new Date(Date.now() - 3 * 60_000).toISOString()
+  const broken = first.broken.map((each) => ({ ...each, since }))
+  expect(countTests(await runTest('closed', { ...first, broken }))).toBe(2)
 })

@@ -39,6 +39,8 @@ const MAX_PEERS_PER_NODE = 8
 const GOSSIP_PACKET_COUNT = 6
 /** If ESP could not be tested, it is rarely tried again, because sudo logs every refusal as an alert. */
 const ESP_RETRY_ROUNDS = 36
+/** Docker closes its ports during a restart, and repairing a node's overlay networks can take several restarts. */
+const CLOSED_PORT_GRACE_MS = 3 * 60_000
 
 type NamedRoute = NetworkRoute & { readonly name: ReachPort }
 
@@ -118,7 +120,7 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
       ...buildMatrices(options, results, previous),
       addresses: [...addresses.values()],
     }
-    return { ...test, broken: listBrokenRoutes(test, previous, causes, results) }
+    return { ...test, broken: listBrokenRoutes(test, options, causes, results) }
   } finally {
     controller.abort(new Error('The network test has ended.'))
   }
@@ -224,7 +226,7 @@ function buildMatrices(
 
 function listBrokenRoutes(
   test: Pick<NetworkTest, 'nodes' | 'ways'>,
-  previous: NetworkTest | null,
+  { previous, isFull }: NetworkTestOptions,
   causes: ReadonlyMap<NamedRoute, PacketLossCause>,
   results: ReadonlyMap<NamedRoute, ProbeResult>,
 ): BrokenRoute[] {
@@ -234,6 +236,12 @@ function listBrokenRoutes(
   const currentlyBroken = [...causes].flatMap(([route, { reason, rule, place, remedies }]): BrokenRoute[] => {
     const { from, to, name: port } = route
     const existing = previouslyBroken.get(keyOf(from, to, port))
+    const mayBeRestarting =
+      !isFull &&
+      existing !== undefined &&
+      results.get(route)?.state === 'refused' &&
+      rule === '' &&
+      Math.abs(Date.now() - Date.parse(existing.since)) < CLOSED_PORT_GRACE_MS
     return [
       {
         from,
@@ -249,7 +257,7 @@ function listBrokenRoutes(
         rule,
         place,
         remedies: [...remedies],
-        tests: (existing?.tests ?? 0) + 1,
+        tests: (existing?.tests ?? 0) + (mayBeRestarting ? 0 : 1),
         since: existing?.since ?? new Date().toISOString(),
       },
     ]

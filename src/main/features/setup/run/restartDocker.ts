@@ -86,7 +86,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
     // Use a separate abort signal. Otherwise, a cancellation or a step timeout could leave Docker stopped or
     // locked.
     const uncancelable = { ...context, signal: abortAfter(RESTART_TIMEOUT_MS) }
-    const job = new DockerRestartJob(name, (deadline) => tools.host(id).shell(deadline))
+    const job = new DockerRestartJob(name, (deadline) => tools.host(id).shell(deadline), null)
     for await (const { detail } of restart(job, nodeInfo, uncancelable.signal)) context.report(detail)
     await waitForRejoin(uncancelable, machine, { key, timeoutMs: READY_TIMEOUT_MS + tools.electionMs })
     signal.throwIfAborted()

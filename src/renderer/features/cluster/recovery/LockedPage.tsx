@@ -1,4 +1,6 @@
 // Shown for a locked manager. The user can enter the key, use the saved key or leave the swarm.
+import { useState } from 'react'
+import { useSwarmOperations } from '../../../api/useSwarmDetails.ts'
 import { Panel } from '../../../ui/page/Panel.tsx'
 import { LeaveButton } from './LeaveButton.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
@@ -7,6 +9,24 @@ import { ProblemLayout } from './ProblemLayout.tsx'
 import { UnlockForm } from './UnlockForm.tsx'
 
 export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
+  const running = useSwarmOperations(connection.id).find(
+    ({ state, action }) =>
+      state === 'running' && (action.kind === 'swarm.unlock' || action.kind === 'swarm.backup'),
+  )
+  // An operation that was already running has restarted Docker, and has the key.
+  const [restartingId] = useState(running?.id)
+  if (running !== undefined && running.id === restartingId)
+    return (
+      <ProblemLayout
+        connection={connection}
+        status="hold"
+        title={`Unlocking ${connection.name}`}
+        description="Docker has restarted, and Swarmdeck is unlocking the manager."
+        onRefresh={onRefresh}
+      >
+        <p className={classes.description}>{running.detail}</p>
+      </ProblemLayout>
+    )
   return (
     <ProblemLayout
       connection={connection}
