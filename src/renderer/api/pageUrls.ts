@@ -3,6 +3,7 @@
 export const address = {
   welcome: '/',
   settings: '/settings',
+  alwaysOnHost: '/settings?open=host',
   /** If `page` is omitted, the wizard opens the page that matches the setup's current state. */
   setup: (setupId: string, page?: 'machines' | 'check') =>
     `/setup/${encodeURIComponent(setupId)}${page === undefined ? '' : `/${page}`}`,

@@ -5,6 +5,8 @@ export interface LeavingServer {
   readonly nodeId: string | undefined
   readonly name: string
   readonly address: string
+  /** True if the server is down and unreachable. */
+  readonly isLost?: boolean
   open(signal: AbortSignal): Promise<Host>
 }
 

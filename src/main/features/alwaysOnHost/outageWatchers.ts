@@ -147,7 +147,7 @@ export class DowntimeWatch {
       subject: String(outage.to),
       severity: 'degraded',
       text: `Swarmdeck on ${hostname} was down for ${duration}`,
-      because: 'No rules ran and no alerts were sent during that time.',
+      because: 'It ran no rules and sent no alerts during that time.',
       remedy: 'Swarmdeck is running again. See the Automation page for late and missed runs.',
     }
   }

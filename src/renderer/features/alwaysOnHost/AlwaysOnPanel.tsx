@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { useLocation, useNavigate } from 'react-router'
+import { useLocation, useNavigate, useSearchParams } from 'react-router'
 import { z } from 'zod'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -72,9 +72,12 @@ export function AlwaysOnPanel() {
   )
 }
 
+const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: 'center' })
+
 function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
   const { name, address, running, isOutdated, error } = host
   const client = useClient()
+  const [search] = useSearchParams()
   const open = useMutation({ mutationFn: () => client.alwaysOn.open(), onError: notifyError })
   const move = () =>
     openDialog(
@@ -83,7 +86,7 @@ function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
       640,
     )
   return (
-    <div className={classes.content}>
+    <div className={classes.content} ref={search.get('open') === 'host' ? reveal : undefined}>
       <DescriptionList
         facts={[
           { label: 'Server', value: `${name}, ${address}` },
@@ -113,6 +116,9 @@ function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
       ) : (
         <ErrorNotice error={error} />
       )}
+      {running === null && (
+        <p>If {name} will not return, forget it, then install a host on another server.</p>
+      )}
       <div className={classes.buttons}>
         {isOutdated && <Button onClick={() => openUpdateDialog(name, 'Update')}>Update host…</Button>}
         {error?.code === 'port.closed' && (
@@ -131,10 +137,10 @@ function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
         <Button variant="default" disabled={running === null} onClick={move}>
           Move clusters and rules to host…
         </Button>
-        <Button variant="subtle" color="gray" onClick={() => openUninstallDialog(name)}>
+        <Button variant="default" onClick={() => openUninstallDialog(name)}>
           Uninstall…
         </Button>
-        <Button variant="subtle" color="gray" onClick={() => openForgetDialog(host)}>
+        <Button variant="default" onClick={() => openForgetDialog(host)}>
           Forget host…
         </Button>
       </div>

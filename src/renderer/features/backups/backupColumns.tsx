@@ -74,6 +74,8 @@ export const backupColumns = ({
     label: 'Kind',
     width: 110,
     characters: (data) => formatDataKind(data).length + 2,
+    // The node's name tells copies of the same volume apart.
+    hideable: false,
     sortBy: formatDataKind,
     text: formatDataKind,
     cell: formatDataKind,

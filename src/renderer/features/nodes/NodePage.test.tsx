@@ -83,3 +83,14 @@ it('shows an unknown node as not found, and returns to the list after a removal'
   )
   expect(await screen.findByText('All nodes')).toBeVisible()
 })
+
+it('offers to recover a node that is down, instead of draining it', async () => {
+  const down = reason({ kind: 'nodeDown', link: { kind: 'node', id: 'n4', name: 'node4' } })
+  renderPage({
+    snapshot: { ...state, health: health({ reasons: [down] }) },
+    answers: { 'nodes.tasks': () => [] },
+  })
+  expect(await screen.findByRole('button', { name: 'Recover…' })).toBeVisible()
+  for (const text of ['Drain…', 'If this node fails', 'heartbeat failure'])
+    expect(screen.queryByText(text)).toBeNull()
+})

@@ -39,6 +39,7 @@ import { formatRole, formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
 import classes from './NodePage.module.css'
+import { RecoverNodeButton } from '../problems/RecoverNodeButton.tsx'
 
 export function NodePage() {
   const { node: reference = '' } = useParams()
@@ -69,6 +70,9 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   // Docker reports both unreachable nodes and nodes that left the swarm as down. Only an unreachable node may
   // still be running containers.
   const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
+  const isLost =
+    node.state === 'down' &&
+    health?.reasons.some((each) => each.kind === 'nodeDown' && each.link?.id === node.id) === true
   const allTasks = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
   const possiblyRunning = isDown ? (allTasks?.filter(mayStillRun) ?? null) : null
   const { status, word } = nodeStatus(node, runningCount)
@@ -86,7 +90,11 @@ function Detail({ node }: { readonly node: SwarmNode }) {
           note={formatRole(node)}
           actions={
             <>
-              <NodeButtons nodes={[node]} />
+              {isLost ? (
+                <RecoverNodeButton id={node.id} name={node.hostname} isMain />
+              ) : (
+                <NodeButtons nodes={[node]} />
+              )}
               <NodeTerminalButton nodeId={node.id} />
               <NodeMenu node={node} />
             </>
@@ -105,7 +113,9 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             <HealthProblemNotice kind="nodeLabels" id={node.id} />
             {node.state === 'down' && <LostNodeNotice node={node} />}
             <NodeFacts node={node} tasks={liveTasks} />
-            {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
+            {status === 'bad' && node.message !== '' && !isLost && (
+              <p className={classes.message}>{node.message}</p>
+            )}
           </>
         }
         tabs={[
@@ -178,13 +188,17 @@ function Detail({ node }: { readonly node: SwarmNode }) {
               <NodeDetails connectionId={connectionId} node={node} links={nodeConnections} />
             ),
           },
-          {
-            id: 'failure',
-            label: 'If this node fails',
-            command: inspectCommand,
-            icon: <FailureWarningIcon connectionId={connectionId} node={node} />,
-            content: <NodeFailurePanel connectionId={connectionId} node={node} />,
-          },
+          ...(isLost && tab !== 'failure'
+            ? []
+            : [
+                {
+                  id: 'failure' as const,
+                  label: 'If this node fails',
+                  command: inspectCommand,
+                  icon: <FailureWarningIcon connectionId={connectionId} node={node} />,
+                  content: <NodeFailurePanel connectionId={connectionId} node={node} />,
+                },
+              ]),
         ]}
       />
     </DetailPage>

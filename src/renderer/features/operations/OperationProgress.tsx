@@ -11,6 +11,8 @@ const MAX_SEGMENTS = 12
 export function OperationProgress({ operation }: { readonly operation: Operation }) {
   const { progress } = operation
   if (progress === null || progress.total === 0) return null
+  // Next to the status, the count would read as "5 of 5 failed".
+  if (operation.state === 'failed' && progress.done === progress.total) return null
   const { done, total } = progress
   const { status } = operationStatus(operation)
   return (

@@ -9,11 +9,19 @@ import { ClusterContext, useCluster, useClusterStore } from '../../api/clusterHo
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { formatList } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import classes from '../cluster/recovery/Recovery.module.css'
+import classes from '../../ui/NumberedSteps.module.css'
 import { toRemoveAction } from '../nodeConnections/nodeHelpers.ts'
 import { RejoinButton } from './RejoinButton.tsx'
 
-export function RecoverNodeButton({ id, name }: { readonly id: string; readonly name: string }) {
+export function RecoverNodeButton({
+  id,
+  name,
+  isMain = false,
+}: {
+  readonly id: string
+  readonly name: string
+  readonly isMain?: boolean
+}) {
   const store = useClusterStore()
   const { pathname } = useLocation()
   const open = () =>
@@ -27,7 +35,7 @@ export function RecoverNodeButton({ id, name }: { readonly id: string; readonly 
       640,
     )
   return (
-    <Button size="xs" variant="default" onClick={open}>
+    <Button {...(!isMain && { size: 'xs', variant: 'default' })} onClick={open}>
       Recover…
     </Button>
   )

@@ -6,7 +6,7 @@ export function getProblemPage(
   connectionId: string,
   { kind, link }: Pick<Problem, 'kind' | 'link'>,
 ): { readonly label: string; readonly to: string } | null {
-  if (kind === 'host') return { label: 'Show host', to: address.settings }
+  if (kind === 'host') return { label: 'Show host', to: address.alwaysOnHost }
   if (kind === 'quorumLost') return { label: 'Recover', to: address.recovery(connectionId) }
   if (kind === 'networkBroken' || kind === 'managerUnreachable')
     return { label: 'Network test', to: address.networkTest(connectionId) }

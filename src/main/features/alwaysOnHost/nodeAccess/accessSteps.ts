@@ -48,6 +48,11 @@ export const createAccessSteps = (access: ClusterAccess): HostAccess => ({
         return { state: 'done', detail }
       } catch (error) {
         if (stop.aborted) return { state: 'stopped' }
+        if (server.isLost === true)
+          return {
+            state: 'skipped',
+            detail: `${server.name} is down. If it returns and has the key, run there: ${formatRevokeCommand(access.hostName, key)}`,
+          }
         warn(
           `${access.hostName}’s SSH key was not removed. Unless it still needs that server, run on ${server.name}: ${formatRevokeCommand(access.hostName, key)}`,
         )

@@ -211,6 +211,8 @@ it('skips both steps with a warning if the host is absent', async () => {
   for (const step of [steps.grantStep(() => [], warn), steps.revokeStep(stub({ name: 'node2' }), warn)])
     expect(await runToEnd(step.run(stub({}), never))).toMatchObject({ state: 'skipped' })
   expect(warn.mock.calls.join()).toMatch(/Overview.*run on node2: sed/)
+  await runToEnd(steps.revokeStep(stub({ name: 'node3', isLost: true }), warn).run(stub({}), never))
+  expect(warn).toHaveBeenCalledTimes(2)
 })
 
 it.each([

@@ -19,18 +19,21 @@ export async function forceNewClusterPreview(
   const { membership, key, outside } = survivor
   const { name } = membership
   const { advertise } = addressesOf(survivor, action.advertiseAddr)
-  const lostManagerAddresses = membership.managers
+  const lostManagers = membership.managers
     .filter(({ nodeId }) => nodeId !== membership.nodeId)
-    .map(({ address }) => address)
+    .map(
+      ({ nodeId, address }) =>
+        tools.knownManagers().find((each) => each.nodeId === nodeId)?.hostname ?? address,
+    )
   return {
     title: `Force a new cluster on ${name}?`,
     intro: `${name} will become the only manager and keep its copy of the swarm state.`,
     consequences: [
       consequence(
         'bad',
-        lostManagerAddresses.length === 0
+        lostManagers.length === 0
           ? 'The other managers will lose the manager role.'
-          : `${formatList(lostManagerAddresses)} will lose the manager role.`,
+          : `${formatList(lostManagers)} will lose the manager role.`,
         'Continue only if the other managers are permanently lost. If they still have quorum, reconnecting to this node will discard their recent changes.',
       ),
       outside

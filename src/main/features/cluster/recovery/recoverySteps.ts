@@ -339,7 +339,7 @@ function downNodesStep({ downNodes, address, name }: RecoveryContext): RecoveryS
         ? `Rejoin ${downNodes[0]?.hostname ?? 'the node'}`
         : `Rejoin ${downNodes.length} nodes`,
     detail:
-      'Nodes that can reach this manager will reconnect automatically within two minutes, in their previous roles. If a node stays down, force that node to leave the swarm and rejoin, then remove its old entry.',
+      'Nodes that can reach this manager will reconnect automatically within two minutes, in their previous roles. If a node stays down, force that node to leave the swarm and rejoin, then remove its old entry. If its server is lost, choose “Recover…” on Overview to restore its data on another node.',
     manager: null,
     commands: downNodes.flatMap(({ id, hostname }) => [
       ...rejoinCommands(hostname, address),

@@ -39,6 +39,7 @@ test('a manager that is down but directly reachable is demoted, forced to leave 
   expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave --force')
   const last = await runSteps(swarm, accepted)
   expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and was removed' })
+  expect(accepted.advice?.()[0]?.text).toContain('Two managers remain')
   expect(own.changes()).toEqual(['POST /swarm/leave'])
   expect(own.requests.at(-1)?.query.get('force')).toBe('1')
 })

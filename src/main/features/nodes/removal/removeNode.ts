@@ -18,7 +18,8 @@ import { removeCommands } from './nodeRemovalPreview.ts'
 import { planRemoval, type RemoveAction } from './nodeRemovalPlan.ts'
 import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './nodeRemovalSteps.ts'
 import { mayHaveFirewallRules, removeRulesStep, revokeNodeStep } from '../portRestriction/nodeRemovalSteps.ts'
-import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
+import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Advice } from '../../../../shared/state/operation.ts'
 
 /**
  * Prepares the steps of the removal. Nothing changes until the caller runs them. Errors from `planRemoval`
@@ -50,7 +51,13 @@ export async function removeNode(
   }
   // A server that has rejoined under another node ID still needs the key.
   const revokeKeyStep = (plan.leave === 'replaced' ? null : tools.hostAccess?.())?.revokeStep(
-    { nodeId: id, name: hostname, address: getNodeAddress(node), open },
+    {
+      nodeId: id,
+      name: hostname,
+      address: getNodeAddress(node),
+      open,
+      isLost: node.state === 'down' && reachability?.kind !== 'reached',
+    },
     (text) => warnings.push(text),
   )
   const steps: Step[] = [
@@ -78,6 +85,12 @@ export async function removeNode(
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: [],
     undo: null,
+    advice: () =>
+      node.role === 'manager'
+        ? adviseThirdManager(
+            [...context.nodes.values()].filter((each) => each.id !== id && !together.has(each.id)),
+          )
+        : [],
     action: { ...action, node: hostname, was: action.was ?? node.role },
     commands: removeCommands(
       getNodeReference(node, context.nodes.values()),
@@ -87,6 +100,21 @@ export async function removeNode(
     ),
     ...(plan.drain && together.size > 0 ? unpauseOnQuit(node) : {}),
   }
+}
+
+function adviseThirdManager(remaining: readonly SwarmNode[]): Advice[] {
+  if (remaining.filter(({ role }) => role === 'manager').length !== 2) return []
+  const text = 'Two managers remain. If either fails, the swarm will lose quorum.'
+  const worker = remaining.find(({ role, state }) => role === 'worker' && state === 'ready')
+  if (worker === undefined) return [{ text: `${text} Add a third manager.` }]
+  const action = {
+    kind: 'node.role',
+    node: worker.id,
+    role: 'manager',
+    from: 'worker',
+    force: false,
+  } as const
+  return [{ text, offer: { label: `Promote ${worker.hostname}…`, action } }]
 }
 
 /**

@@ -21,6 +21,7 @@ import { ConnectToManagerButton } from './ManagerList.tsx'
 import classes from './Recovery.module.css'
 import { UnlockButton } from './UnlockButton.tsx'
 import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
+import stepClasses from '../../../ui/NumberedSteps.module.css'
 
 export interface RecoveryStepsProps {
   readonly connection: Connection
@@ -33,14 +34,14 @@ export function RecoverySteps({ connection, recovery }: RecoveryStepsProps) {
   if (steps.length === 0) return null
   return (
     <Panel title="Recovery steps" flush>
-      <ol className={classes.steps}>
+      <ol className={stepClasses.steps}>
         {steps.map((step, index) => (
           <li
             key={`${index} ${step.kind}${step.title}`}
-            className={classes.step}
+            className={stepClasses.step}
             data-last-resort={step.kind === 'force' || step.kind === 'rebuild' || undefined}
           >
-            <div className={classes.stepText}>
+            <div className={stepClasses.stepText}>
               <h3>{step.title}</h3>
               <p>{step.detail}</p>
               <CommandLine commands={step.commands} label={`Commands for: ${step.title}`} />
@@ -76,7 +77,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
   switch (step.kind) {
     case 'start':
       return manager === undefined || manager.state === 'connected' ? null : (
-        <div className={classes.stepButtons}>
+        <div className={stepClasses.stepButtons}>
           <StartDockerButton connection={connection} manager={manager} />
           <ConnectToManagerButton connection={connection} manager={manager} />
         </div>

@@ -6,7 +6,7 @@ import { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from '../../../alerts
 import type { HostLink } from '../hostLink.ts'
 import { followHost } from '../hostStreams.ts'
 import type { HostAlerts } from './hostAlerts.ts'
-import { isOpen } from './mergeAlerts.ts'
+import { isOpenOnlyOnHost } from './mergeAlerts.ts'
 
 export type HostProblems = ReturnType<typeof createHostProblems>
 
@@ -44,7 +44,7 @@ export function createHostProblems(link: HostLink, hostAlerts: HostAlerts, signa
       problems: [...describeOutage(link.status(connectionId)), ...(failures.get(connectionId) ?? [])],
       alerts: hostAlerts
         .list(connectionId)
-        .filter(({ row, remote }) => row === remote && isOpen(row))
+        .filter((each) => isOpenOnlyOnHost(each, Date.now()))
         .map(({ row }) => ({ alert: row, key: getProblemKey(row, hostAlerts.copy.rules ?? []) })),
     }
   }

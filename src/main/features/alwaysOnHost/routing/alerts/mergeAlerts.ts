@@ -43,3 +43,15 @@ export function mergeAlerts(localAlerts: readonly Alert[], hostAlerts: readonly 
       Date.parse(other.endedAt ?? other.since) - Date.parse(one.endedAt ?? one.since),
   )
 }
+
+/** The host may confirm a recovery this much later than this computer. */
+const RECOVERY_LAG_MS = 2 * 60_000
+
+export function isOpenOnlyOnHost({ row, local, remote }: MergedAlert, now: number): boolean {
+  if (row !== remote || !isOpen(row)) return false
+  return (
+    row.isHostFailure === true ||
+    !local?.endedAt ||
+    Math.abs(now - Date.parse(local.endedAt)) >= RECOVERY_LAG_MS
+  )
+}
