@@ -149,6 +149,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
   return {
+    verb,
     /** Empty if `status` was run without a stack name, to report on the whole swarm. */
     stack: parse('STACK', stackName.optional(), positionals[0]) ?? '',
     /** A revision's number or ID. */

@@ -62,6 +62,7 @@ export async function withSession<T>(
         if (level === 'error') terminal.err(`Warning: ${message}.`)
       },
       isOneShot: true,
+      onlyStack: options.verb === 'status' ? undefined : options.stack,
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
     })

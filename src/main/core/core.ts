@@ -62,6 +62,7 @@ export async function openCore(
   const clusters = new Clusters(store, transportDeps, lateNodeConnections.get, {
     ...observers,
     isOneShot: deps.isOneShot === true,
+    onlyStack: deps.onlyStack,
   })
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))

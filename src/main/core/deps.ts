@@ -68,6 +68,8 @@ export interface AppDeps {
    * folder, so this process does not recover interrupted operations or record activity.
    */
   readonly isOneShot?: boolean
+  /** The stack that the command plans or deploys. The health of other stacks is then incomplete. */
+  readonly onlyStack?: string | undefined
   /** Whether registry credentials are sent to the cluster. Default: true. */
   readonly sendsRegistryAuth?: boolean
   /** The interval between background checks of mounted network shares. Default: 30 seconds. */

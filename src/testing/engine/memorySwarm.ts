@@ -26,6 +26,7 @@ import { fakeHost } from '../docker/fakeHost.ts'
 import { sampleInfo, sampleState } from '../state/samples.ts'
 import { engineAt } from './fakeEngine.ts'
 import { rawNode, type RawTaskObject } from './swarmObjects.ts'
+import { labelMap } from '../../main/core/docker/fieldSchemas.ts'
 
 type Labels = Record<string, string>
 const EXIT_DELAY_MS = 1000
@@ -437,8 +438,11 @@ export class MemorySwarm {
     const [, kind = '', name, verb] = path.split('/')
     if (path === '/nodes') return this.nodes.map(({ raw }) => raw)
     if (path === '/services') {
-      const filters = filtersOf(request, 'id')
-      return this.#listServices().filter(({ ID }) => filters.some('id', (id) => id === ID))
+      const filters = filtersOf(request, 'id', 'label')
+      return this.#listServices().filter(
+        ({ ID, Spec }) =>
+          filters.some('id', (id) => id === ID) && filters.labels('label', labelMap.parse(Spec['Labels'])),
+      )
     }
     if (path === '/tasks') {
       const filters = filtersOf(request, 'service', 'name', 'node', 'desired-state', '_up-to-date')

@@ -419,8 +419,9 @@ describe('with the container events of the nodes', () => {
     killTasks()
     await sleep(2000)
     expect(clusterHealth(feed.state).overall).not.toBe('healthy')
-    // The counts of jobs and global services come from the service list.
-    expect(fake.urls().slice(before)).toContain('/services?status=true')
+    // The counts of jobs and global services come with the service's spec.
+    const reads = fake.requests.slice(before).filter(({ path }) => path === '/services')
+    expect(new Set(reads.map(({ query }) => query.get('filters')))).toEqual(new Set([`{"id":["${webId}"]}`]))
   }, 60_000)
 
   it('polls the services at the full rate if a node is not followed', async () => {
@@ -428,6 +429,25 @@ describe('with the container events of the nodes', () => {
     await follow(2)
     expect((await countRequests(8000)).services).toBeGreaterThanOrEqual(4)
   })
+
+  it('lists a large swarm rarely without a page or events, and still finds an outage within two minutes', async () => {
+    const stopped = { RunningTasks: 0, DesiredTasks: 0 }
+    const others = Array.from({ length: 1000 }, (_, index) => ({
+      ID: `other${index}`,
+      Version: { Index: 1 },
+      Spec: { Name: `other${index}`, Mode: { Replicated: { Replicas: 0 } } },
+      ServiceStatus: stopped,
+    }))
+    fake.stub('/services', { body: [...others, ...web] })
+    await follow(0)
+    killTasks()
+    fake.stub('/services', {
+      body: [...others, { ...web[0], ServiceStatus: { ...stopped, DesiredTasks: 1 } }],
+    })
+    expect((await countRequests(60_000)).services).toBe(0)
+    await sleep(60_000)
+    expect(countRunning()).toBe(0)
+  }, 120_000)
 
   it('returns to the full rate if a stream ends', async () => {
     collect()

@@ -27,6 +27,7 @@ import {
 import { noExits, type Exits } from './health/restarts.ts'
 import { toInternalName } from '../docker/api/internalConfigs.ts'
 import { isInternalEvent } from './read/events.ts'
+import { UNWATCHED_POLL_MS } from './feed/syncClusterState.ts'
 
 export interface FeedOptions extends SyncOptions {
   /** Connects to a node, to inspect stopped containers. */
@@ -54,7 +55,7 @@ export class ClusterFeed {
   readonly #nodeStreams = new NodeEventStreams({
     state: () => this.state,
     // A task may have exited since the last poll.
-    onOpen: () => this.#sync.poller?.request({ services: true }),
+    onAllFollowed: () => this.#sync.poller?.request({ services: true }),
     onTaskEvent: (serviceId) => {
       if (!this.#scheduler.isBusy(Date.now())) this.#pollTimer.wake()
       this.#scheduler.touch(serviceId, Date.now())
@@ -144,11 +145,12 @@ export class ClusterFeed {
    * Returns the cached state, once the current connection has read it in full.
    * @throws AppError the connection error, or the reason why the swarm cannot be read
    */
-  async synced(signal: AbortSignal): Promise<ClusterState> {
+  synced(signal: AbortSignal): Promise<ClusterState> {
     this.#markWatched()
-    const state = await this.#waitForState(signal, () => (this.#sync.isFullySynced ? this.state : null))
     // Stopped containers are not inspected until the first poll.
-    return this.#isOneShot ? this.current(signal) : state
+    const isReady = () =>
+      this.#sync.isFullySynced && (!this.#isOneShot || this.#sync.poller?.hasPolled === true)
+    return this.#waitForState(signal, () => (isReady() ? this.state : null))
   }
 
   /** Like `synced`, but does not wait for all tasks to load and does not increase the polling rate. */
@@ -292,11 +294,11 @@ export class ClusterFeed {
 
   /**
    * Polls the services and nodes immediately, for example after an action has changed them.
-   * @param serviceId if set, the tasks of this service are polled more often for a while
+   * @param serviceId if set, only this service is read, and its tasks are polled more often for a while
    */
   refresh(serviceId?: string): void {
-    if (serviceId !== undefined) this.#scheduler.touch(serviceId, Date.now())
-    this.#sync.poller?.request({ services: true, nodes: true })
+    if (serviceId !== undefined) this.#sync.poller?.requestService(serviceId)
+    this.#sync.poller?.request({ services: serviceId === undefined, nodes: true })
     this.#pollTimer.wake()
   }
 
@@ -325,7 +327,12 @@ export class ClusterFeed {
     const wasWatched = this.#isWatched
     this.#requestedAt = performance.now()
     this.loadAllTasks()
-    if (!wasWatched) this.refresh()
+    const { poller } = this.#sync
+    const isPolled = !this.#nodeStreams.coversAllNodes && !this.#isOneShot && !this.#store.hasWatchers
+    const services = isPolled && (!wasWatched || (poller?.serviceListAgeMs ?? 0) > UNWATCHED_POLL_MS)
+    if (wasWatched && !services) return
+    poller?.request({ services, nodes: true })
+    this.#pollTimer.wake()
   }
 
   /** Calls `getState` after each change and each poll, until it returns a state. */

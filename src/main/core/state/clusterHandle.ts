@@ -29,7 +29,7 @@ export interface Recorder {
   follow(feed: ClusterFeed, engine: () => Engine): () => void
 }
 
-interface HandleOptions extends Required<Pick<FeedOptions, 'isOneShot'>> {
+interface HandleOptions extends Required<Pick<FeedOptions, 'isOneShot'>>, Pick<FeedOptions, 'onlyStack'> {
   readonly nodeHost: (nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly histories: ReturnType<typeof savedDataHistories> | null
 }
@@ -66,7 +66,7 @@ export class ClusterHandle {
     /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
-    { isOneShot, nodeHost, histories }: HandleOptions,
+    { isOneShot, onlyStack, nodeHost, histories }: HandleOptions,
   ) {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       open: (endpoint, secrets) =>
@@ -84,6 +84,7 @@ export class ClusterHandle {
     })
     this.feed = new ClusterFeed(this.link, deps.log, {
       isOneShot,
+      onlyStack,
       nodeEngine: async (nodeId, signal) => (await nodeHost(nodeId, signal)).engine(signal),
       wasManager: wasInSwarm,
       ...(recorder === null ? {} : { exitsOf: (swarmId) => recorder.exitsOf(swarmId) }),
@@ -91,6 +92,7 @@ export class ClusterHandle {
     this.#stopRecording = recorder?.follow(this.feed, () => this.link.engine()) ?? (() => {})
     this.#stopDataHistory = recordDataHistory(this.feed, {
       saved: histories,
+      onlyStack,
       isLocalVolume: async (nodeId, name) => {
         const signal = withTimeout(this.#closing.signal, VOLUME_TIMEOUT_MS)
         return (await filterLocalData(await nodeHost(nodeId, signal), [name], signal)).length > 0

@@ -63,6 +63,7 @@ const CONNECT_SLOT_MS = 3_000
 export interface ClusterObservers {
   /** See `FeedOptions.isOneShot`. */
   readonly isOneShot?: boolean
+  readonly onlyStack?: string | undefined
   /** Returns the recorder for a cluster's activity, or null to disable recording. */
   recorder(connectionId: string): Recorder | null
   /**
@@ -486,6 +487,7 @@ export class Clusters {
       this.#observers.recorder(id),
       {
         isOneShot: this.#observers.isOneShot === true,
+        onlyStack: this.#observers.onlyStack,
         nodeHost: async (nodeId, signal) => {
           const host = await this.#managers()?.hostUnlessRefused(id, nodeId, signal)
           if (host === undefined) throw new AppError('connection.notConnected', 'The node is not connected.')

@@ -25,6 +25,8 @@ interface RecorderDeps {
   readonly saved: ReturnType<typeof savedDataHistories> | null
   readonly isLocalVolume: (nodeId: string, name: string) => Promise<boolean>
   readonly log: Log
+  /** If set, the feed lacks the stopped tasks of other stacks, so their histories stay as they are. */
+  readonly onlyStack?: string | undefined
 }
 
 const SAVE_DELAY_MS = 1000
@@ -35,7 +37,7 @@ const MAX_REMOVED_SERVICES = 100
 /** Returns a function that stops recording. */
 export function recordDataHistory(
   feed: Pick<ClusterFeed, 'state' | 'fresh' | 'tasksOf' | 'onChange' | 'setDataFacts'>,
-  { saved, isLocalVolume, log }: RecorderDeps,
+  { saved, isLocalVolume, log, onlyStack }: RecorderDeps,
 ): () => void {
   // Changed in place. Health has already applied each change, so the services need no second evaluation.
   let histories = new Map<string, DataHistory>(saved?.read() ?? [])
@@ -71,6 +73,7 @@ export function recordDataHistory(
       const { id, name, data } = service
       if (data.written.length === 0) continue
       unused.delete(name)
+      if (onlyStack !== undefined && service.stack !== onlyStack) continue
       const tasks = tasksOf.get(id)
       const isSame = hasSameFacts && service === before.state.services.get(id)
       if (tasks === undefined || (isSame && tasks === before.tasksOf.get(id))) continue

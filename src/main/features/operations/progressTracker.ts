@@ -180,7 +180,10 @@ export class ProgressTracker {
     try {
       const { feed } = this.#deps.clusters.get(connectionId)
       if (target.kind === 'cluster') feed.reread()
-      else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
+      else if (target.kind === 'stack') {
+        // Docker's events report the stack's new services.
+        for (const { id, stack } of feed.state.services.values()) if (stack === target.name) feed.refresh(id)
+      } else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
     } catch {
       // The connection has been removed, so there is nothing to refresh.
     }

@@ -17,7 +17,7 @@ export const listRawObjects = (
 ): Promise<unknown[]> =>
   getList(engine, `/${kind}s`, `the ${kind}s`, signal, {
     ...options,
-    ...(kind === 'config' && { filters: { ...options?.filters, ...USER_CONFIG_FILTER } }),
+    ...(kind === 'config' && { filters: { ...USER_CONFIG_FILTER, ...options?.filters } }),
   })
 
 /** Docker also accepts a name or any ID prefix. Use `inspectObject` to verify the match. */

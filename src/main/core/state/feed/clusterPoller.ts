@@ -1,5 +1,5 @@
-// Keeps the cluster state up to date while connected. A Docker event triggers a poll of the affected object
-// types, and periodic polls detect changes for which Docker sends no event. Polls never overlap, and they run
+// Keeps the cluster state up to date while connected. A Docker event triggers a poll of the affected
+// objects, and periodic polls detect changes for which Docker sends no event. Polls never overlap, and they run
 // less often if Docker responds slowly.
 import type { Network } from '../../../../shared/model/swarm/network.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
@@ -12,16 +12,20 @@ import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readClusterInfo } from '../read/clusterInfo.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
-import { streamRawServices } from '../read/rawServices.ts'
+import { listRawServices, streamRawServices } from '../read/rawServices.ts'
 import type { FeedHistory } from '../read/services.ts'
 import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
-import { listTasksOf, findServicesOnNodes, tasksByService } from '../read/tasksByService.ts'
+import {
+  IDS_PER_REQUEST,
+  MAX_BATCHED_SERVICES,
+  listTasksOf,
+  findServicesOnNodes,
+  tasksByService,
+} from '../read/tasksByService.ts'
 import { reuseIfEqual } from './reuseUnchanged.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 
-/** Without container events, only a change in a service's replica count shows that its tasks have changed. */
-export const MIN_SERVICES_INTERVAL_MS = 1_500
 /**
  * Multiply a poll's duration by this factor to get how long its result stays fresh. For example, if a poll
  * took 200 ms, its result is reused for 2 s. This reduces the load on slow swarms.
@@ -45,6 +49,8 @@ export interface PollIntervals {
   readonly nodesMs: number
   /** For networks and the cluster's information. */
   readonly restMs: number
+  /** If true, every poll reads the tasks of one stable service. Otherwise, only a poll of the service list does. */
+  readonly samplesTasks?: boolean
 }
 
 type TasksByService = FeedSnapshot['tasksOf']
@@ -55,7 +61,15 @@ interface ServicesRead {
   readonly changed: readonly Service[]
 }
 
+interface PollerDeps {
+  readonly scheduler: TaskPollScheduler
+  readonly correctTasks: FeedHistory['correctTasks']
+  /** See `SyncDeps`. */
+  readonly onlyStack?: string | undefined
+}
+
 export class ClusterPoller {
+  readonly #onlyStack: string | undefined
   readonly #engine: Engine
   readonly #scheduler: TaskPollScheduler
   readonly #correctTasks: FeedHistory['correctTasks']
@@ -64,8 +78,9 @@ export class ClusterPoller {
   #servicesResponse: Buffer = Buffer.alloc(0)
   #nodesResponse: Buffer = Buffer.alloc(0)
   #servicesAt = 0
-  /** True if tasks have changed since the last service poll. Some replica counts come from the service list. */
-  #areCountsOutdated = false
+  /** The services whose spec or tasks have changed since they were read. Some replica counts come with the spec. */
+  readonly #outdatedIds = new Set<string>()
+  #hasPolled = false
   #nodesAt = 0
   #networksAndInfoAt = 0
   #requested: PollRequest = { services: false, nodes: false, rest: false }
@@ -81,11 +96,12 @@ export class ClusterPoller {
 
   constructor(
     engine: Engine,
-    { scheduler, correctTasks }: { scheduler: TaskPollScheduler; correctTasks: FeedHistory['correctTasks'] },
+    { scheduler, correctTasks, onlyStack }: PollerDeps,
     fingerprints: ReadonlyMap<string, string>,
     now: number,
   ) {
     this.#engine = engine
+    this.#onlyStack = onlyStack
     this.#scheduler = scheduler
     this.#correctTasks = correctTasks
     this.#fingerprints = fingerprints
@@ -114,6 +130,20 @@ export class ClusterPoller {
       nodes: this.#requested.nodes || requested.nodes === true,
       rest: this.#requested.rest || requested.rest === true,
     }
+  }
+
+  requestService(id: string): void {
+    this.request({})
+    this.#outdatedIds.add(id)
+    this.#scheduler.touch(id, Date.now())
+  }
+
+  get hasPolled(): boolean {
+    return this.#hasPolled
+  }
+
+  get serviceListAgeMs(): number {
+    return Date.now() - this.#servicesAt
   }
 
   /** @param moment from `performance.now()` */
@@ -145,7 +175,7 @@ export class ClusterPoller {
   async poll(
     current: () => FeedSnapshot,
     apply: (next: FeedSnapshot) => void,
-    { servicesMs, nodesMs, restMs }: PollIntervals,
+    { servicesMs, nodesMs, restMs, samplesTasks = false }: PollIntervals,
     signal: AbortSignal,
   ): Promise<void> {
     const now = Date.now()
@@ -158,23 +188,24 @@ export class ClusterPoller {
     // Docker sends no event when a new manager becomes reachable.
     const readNodes =
       requested.nodes || current().state.roleChanges !== undefined || now - this.#nodesAt >= nodesMs
+    const outdatedIds = [...this.#outdatedIds]
+    this.#outdatedIds.clear()
     const readServices =
-      requested.services ||
-      now - this.#servicesAt >= (this.#areCountsOutdated ? MIN_SERVICES_INTERVAL_MS : servicesMs)
+      requested.services || outdatedIds.length > MAX_BATCHED_SERVICES || now - this.#servicesAt >= servicesMs
+    // Set before the read, so that a caller does not request a list that is already on its way.
+    if (readServices) this.#servicesAt = now
+    const readAllTasks =
+      readAll && this.#onlyStack === undefined && countTasks(current()) <= MAX_TASKS_TO_REREAD
     const readNetworksAndInfo = requested.rest || now - this.#networksAndInfoAt >= restMs
     const [raw, nodes, networks, info, rawTasks] = await Promise.all([
-      readServices ? this.#fetchServices(signal) : null,
+      readServices ? this.#fetchServices(signal) : this.#fetchServicesById(outdatedIds, signal),
       readNodes ? this.#fetchNodes(signal) : null,
       readNetworksAndInfo ? listNetworks(this.#engine, signal) : null,
       readNetworksAndInfo ? readClusterInfo(this.#engine, signal) : null,
-      readAll && countTasks(current()) <= MAX_TASKS_TO_REREAD ? listTasks(this.#engine, signal) : null,
+      readAllTasks ? listTasks(this.#engine, signal) : null,
     ])
     if (nodes !== null && current().state.partial === true)
       await this.#scheduleServicesOnDownNodes(current(), nodes, signal)
-    if (raw !== null) {
-      this.#servicesAt = now
-      this.#areCountsOutdated = false
-    }
     if (readNodes) this.#nodesAt = now
     if (networks !== null) this.#networksAndInfoAt = now
     let snapshot = current()
@@ -190,10 +221,12 @@ export class ClusterPoller {
     apply(snapshot)
     const { state, tasksOf } = current()
     const due = new Set(
-      this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), readServices),
+      this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), readServices || samplesTasks),
     )
     // A regular poll postpones some services if many have changed.
-    if (readAll) for (const id of state.services.keys()) if (this.#scheduler.isDirty(id)) due.add(id)
+    if (readAll)
+      for (const { id, stack } of state.services.values())
+        if (stack === this.#onlyStack || this.#scheduler.isDirty(id)) due.add(id)
     const tasks = await (rawTasks === null
       ? listTasksOf(
           this.#engine,
@@ -204,7 +237,8 @@ export class ClusterPoller {
       : selectChangedTasks(rawTasks, current(), due))
     await this.#applyTasks(current, apply, tasks)
     if (readAll) this.#allReadAt = startedAt
-    if (raw !== null) this.#lastPoll = { startedAt, durationMs: performance.now() - startedAt }
+    this.#hasPolled = true
+    if (readServices) this.#lastPoll = { startedAt, durationMs: performance.now() - startedAt }
   }
 
   /** Null if the nodes are unchanged. */
@@ -260,18 +294,36 @@ export class ClusterPoller {
 
   /** Skips parsing if the response is unchanged. Otherwise normalizes only the services that changed. */
   async #fetchServices(signal: AbortSignal): Promise<ServicesRead> {
-    const fingerprints = new Map<string, string>()
-    const changed: Service[] = []
+    const read = { marks: new Map<string, string>(), changed: [] }
     const comparer = new ResponseComparer(this.#servicesResponse)
     for await (const items of await streamRawServices(this.#engine, signal, comparer))
-      for (const item of items) {
-        const { id, mark: fingerprint } = getServiceFingerprint(item)
-        fingerprints.set(id, fingerprint)
-        if (this.#fingerprints.get(id) !== fingerprint) changed.push(normalizeService(item))
-      }
-    if (comparer.isSame) return { marks: this.#fingerprints, changed }
+      this.#collect(items, read)
+    if (comparer.isSame) return { ...read, marks: this.#fingerprints }
     this.#servicesResponse = comparer.body
-    return { marks: fingerprints, changed }
+    return read
+  }
+
+  /** A service that Docker does not return has been removed. */
+  async #fetchServicesById(ids: readonly string[], signal: AbortSignal): Promise<ServicesRead | null> {
+    if (ids.length === 0) return null
+    const read = { marks: new Map(this.#fingerprints), changed: [] }
+    for (const id of ids) read.marks.delete(id)
+    for (let from = 0; from < ids.length; from += IDS_PER_REQUEST)
+      this.#collect(
+        await listRawServices(this.#engine, ids.slice(from, from + IDS_PER_REQUEST), signal),
+        read,
+      )
+    // The next list must be applied even if it equals the last one.
+    this.#servicesResponse = Buffer.alloc(0)
+    return read
+  }
+
+  #collect(items: readonly unknown[], read: { marks: Map<string, string>; changed: Service[] }): void {
+    for (const item of items) {
+      const { id, mark } = getServiceFingerprint(item)
+      read.marks.set(id, mark)
+      if (this.#fingerprints.get(id) !== mark) read.changed.push(normalizeService(item))
+    }
   }
 
   #applyServices(
@@ -300,7 +352,7 @@ export class ClusterPoller {
     const polledTasks = new Map(await Promise.all(corrected))
     const now = Date.now()
     const { snapshot, changed } = withTasks(current(), polledTasks, now)
-    if (changed.size > 0) this.#areCountsOutdated = true
+    for (const id of changed) this.#outdatedIds.add(id)
     for (const id of polledTasks.keys()) this.#scheduler.done(id, now, changed.has(id))
     apply(snapshot)
   }

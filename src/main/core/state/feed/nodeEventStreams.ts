@@ -9,7 +9,7 @@ const MAX_FOLLOWED_NODES = 20
 
 interface NodeEventDeps {
   state(): ClusterState
-  onOpen(): void
+  onAllFollowed(): void
   onTaskEvent(serviceId: string): void
 }
 
@@ -37,7 +37,7 @@ export class NodeEventStreams {
     const stream = { nodeId }
     const onOpen = (): void => {
       this.#streams.add(stream)
-      this.#deps.onOpen()
+      if (this.coversAllNodes) this.#deps.onAllFollowed()
     }
     try {
       for await (const serviceId of streamTaskEvents(engine, signal, onOpen))

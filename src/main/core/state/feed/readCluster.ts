@@ -35,6 +35,8 @@ export interface SyncDeps {
   /** Receives an early snapshot, not marked `synced`, if the tasks are slow to load. */
   readonly preview: (snapshot: FeedSnapshot) => void
   readonly needsAll: () => boolean
+  /** If set, the stopped tasks of other stacks are not loaded. A plan needs only their running tasks. */
+  readonly onlyStack?: string | undefined
 }
 
 /** If the tasks take longer than this to load, the nodes and services are published without waiting. */
@@ -59,7 +61,7 @@ const SERVICES_PER_CHUNK = 500
  */
 export async function readCluster(
   engine: Engine,
-  { link, exitsOf, preview, needsAll }: SyncDeps,
+  { link, exitsOf, preview, needsAll, onlyStack }: SyncDeps,
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const info = await retryIfStalled((each) => readClusterInfo(engine, each), signal)
@@ -69,7 +71,8 @@ export async function readCluster(
     listNetworks(engine, signal),
   ])
   // This request comes last, because it holds its socket until the response is read.
-  const earlyTasks = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
+  const earlyTasks =
+    onlyStack === undefined && info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
   // Prevents an unhandled rejection until the promise is awaited below.
   earlyTasks?.catch(() => {})
   const [nodes, { services, marks: fingerprints }, networks] = await lists
@@ -80,6 +83,23 @@ export async function readCluster(
     exitsOf: exitsOf(info.swarmId),
   }
   const base = withServices(withNetworks(withNodes(empty, nodes), networks), services, null, now)
+  if (onlyStack !== undefined) {
+    const { state } = base
+    const active = await requestAllTasks(engine, signal, {
+      'desired-state': ['ready', 'running', 'complete'],
+    })
+    const others = await tasksByService(active, state.services, state.nodes)
+    const own = await listTasksOf(
+      engine,
+      services.filter(({ stack }) => stack === onlyStack),
+      state.nodes,
+      signal,
+    )
+    return {
+      snapshot: await runInSlices(withAllTasks(base, new Map([...others, ...own]), now)),
+      marks: fingerprints,
+    }
+  }
   const publishPreview = async (): Promise<void> => {
     const unhealthy = [...base.state.services.values()]
       .filter(({ health }) => health !== 'running')

@@ -5,7 +5,7 @@ import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
 import { findTasksToInspect } from '../health/healthCheckInspector.ts'
 import type { FeedHistory } from '../read/services.ts'
-import { ClusterPoller, MIN_SERVICES_INTERVAL_MS, type PollIntervals } from './clusterPoller.ts'
+import { ClusterPoller, type PollIntervals } from './clusterPoller.ts'
 import type { FeedSnapshot } from './feedSnapshot.ts'
 import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readCluster } from './readCluster.ts'
@@ -16,8 +16,8 @@ import { pause } from '../../../../shared/util/pause.ts'
 const EVENT_DEBOUNCE_MS = 60
 const BUSY_POLL_MS = 1_000
 const IDLE_POLL_MS = 1_500
-const UNWATCHED_POLL_MS = 8_000
-/** Each poll fetches every service, so the poll interval grows with the number of services. */
+export const UNWATCHED_POLL_MS = 8_000
+/** A poll can fetch every service, so the poll interval grows with the number of services. */
 const POLL_MS_PER_SERVICE = 0.5
 const MAX_POLL_MS = 15_000
 /**
@@ -34,11 +34,16 @@ const STABLE_STREAM_MS = 10_000
 const BASE_BACKOFF_MS = 150
 const MAX_BACKOFF_MS = 15_000
 
+/** Without container events, only a change in a service's replica count shows that its tasks have changed. */
 const POLLING_INTERVALS: PollIntervals = {
-  servicesMs: MIN_SERVICES_INTERVAL_MS,
+  servicesMs: 1_500,
   nodesMs: 4_000,
   restMs: 30_000,
+  samplesTasks: true,
 }
+/** Without a page, this keeps the service lists near 2 MB a minute. The limit leaves time to alert within five minutes. */
+const UNWATCHED_LIST_MS_PER_SERVICE = 125
+const MAX_UNWATCHED_LIST_MS = 90_000
 /**
  * With container events, the service list is only a fallback. Nodes are still polled, because Docker emits no
  * event if a manager becomes unreachable.
@@ -54,6 +59,9 @@ export interface SyncClusterStateDeps {
   current(): FeedSnapshot
   /** Whether a client is subscribed to the cluster state or has requested it recently. */
   isWatched(): boolean
+  hasSubscribers(): boolean
+  /** See `SyncDeps`. */
+  readonly onlyStack: string | undefined
   /** Whether every node that is up reports its container events. */
   followsAllNodes(): boolean
   /** Whether all tasks must be loaded. If false, a large swarm can skip the tasks of its stable services. */
@@ -84,7 +92,7 @@ export async function syncClusterState(
   const signal = AbortSignal.any([outer, inner.signal])
   try {
     // Subscribe before the sync, so that no change is missed in between.
-    const sink: EventSink = { poller: null, hasEarlyEvents: false }
+    const sink: EventSink = { poller: null, earlyEvents: [], hasMissedEvents: false }
     const listening = rejectionOf(listen(engine, sink, deps, signal))
     const { link } = deps.current().state
     const reading = readCluster(engine, { ...deps, link }, signal)
@@ -100,7 +108,8 @@ export async function syncClusterState(
         deps.scheduler.touch(service.id, Date.now())
     sink.poller = poller
     deps.onSynced(snapshot, poller)
-    if (sink.hasEarlyEvents) poller.request({ services: true, nodes: true, rest: true })
+    for (const event of sink.earlyEvents.splice(0)) schedulePoll(event, poller, deps)
+    if (sink.hasMissedEvents) poller.request({ services: true, nodes: true, rest: true })
     await Promise.race([pollLoop(poller, deps, signal), listening])
   } finally {
     inner.abort()
@@ -139,8 +148,16 @@ async function pollLoop(
 }
 
 function getPollIntervals(deps: SyncClusterStateDeps): PollIntervals {
-  if (!deps.followsAllNodes()) return POLLING_INTERVALS
-  return deps.isWatched() ? WATCHED_EVENT_INTERVALS : UNWATCHED_EVENT_INTERVALS
+  if (deps.hasSubscribers()) return deps.followsAllNodes() ? WATCHED_EVENT_INTERVALS : POLLING_INTERVALS
+  if (deps.followsAllNodes())
+    return deps.isWatched()
+      ? { ...WATCHED_EVENT_INTERVALS, servicesMs: UNWATCHED_EVENT_INTERVALS.servicesMs }
+      : UNWATCHED_EVENT_INTERVALS
+  const scaledMs = Math.min(
+    MAX_UNWATCHED_LIST_MS,
+    deps.current().state.services.size * UNWATCHED_LIST_MS_PER_SERVICE,
+  )
+  return { ...POLLING_INTERVALS, servicesMs: Math.max(POLLING_INTERVALS.servicesMs, scaledMs) }
 }
 
 /**
@@ -157,8 +174,9 @@ export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: 
 
 interface EventSink {
   poller: ClusterPoller | null
-  /** True if an event arrived before the first sync finished. */
-  hasEarlyEvents: boolean
+  /** The events that arrived before the first sync finished. */
+  readonly earlyEvents: SwarmEvent[]
+  hasMissedEvents: boolean
 }
 
 /**
@@ -195,7 +213,7 @@ async function listen(
 
 function catchUp(sink: EventSink, deps: SyncClusterStateDeps, lastEventAt: string | undefined): void {
   if (lastEventAt === undefined) deps.onEventsMissed()
-  if (sink.poller === null) sink.hasEarlyEvents = true
+  if (sink.poller === null) sink.hasMissedEvents = true
   sink.poller?.request({ services: true, nodes: true, rest: true })
   deps.pulse.wake()
 }
@@ -204,7 +222,7 @@ function handleEvent(event: ScopedEvent, sink: EventSink, deps: SyncClusterState
   if (event.scope === 'swarm') deps.onEvent(withoutScope(event))
   // Ignore containers that join or leave a network. These events are frequent and do not change the network.
   if (event.type === 'network' && (event.action === 'connect' || event.action === 'disconnect')) return
-  if (sink.poller === null) sink.hasEarlyEvents = true
+  if (sink.poller === null) sink.earlyEvents.push(event)
   else schedulePoll(event, sink.poller, deps)
 }
 
@@ -212,8 +230,7 @@ function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: SyncCluste
   const now = Date.now()
   switch (event.type) {
     case 'service':
-      deps.scheduler.touch(event.actorId, now)
-      poller.request({ services: true })
+      poller.requestService(event.actorId)
       break
     case 'node':
       poller.touchNodes(deps.current(), new Set([event.actorId]), now)

@@ -27,6 +27,8 @@ export interface FeedConnection {
 }
 
 export interface SyncOptions {
+  /** See `SyncDeps`. */
+  readonly onlyStack?: string | undefined
   /** Whether the connection reached a swarm the last time Swarmdeck ran. */
   readonly wasManager?: boolean
   /** Grace period in which a "not a manager" error counts as temporary, because Docker may be restarting. */
@@ -210,6 +212,8 @@ export class SyncRunner {
     return {
       ...this.#deps,
       current: () => store.snapshot,
+      hasSubscribers: () => store.hasWatchers,
+      onlyStack: this.#options.onlyStack,
       needsAll: () => this.#needsAll || store.hasWatchers,
       publish: (snapshot) => store.publish(snapshot),
       exitsOf: (swarmId) =>

@@ -8,6 +8,7 @@ import { requestItems } from '../../docker/readRequests.ts'
 import { isNotFound } from '../../docker/notFound.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
 import { newestFirst } from '../taskOrder.ts'
+import type { Filters } from '../../docker/api/request.ts'
 
 type ServiceRef = Pick<Service, 'id' | 'name' | 'mode'>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
@@ -19,8 +20,8 @@ export const IDS_PER_REQUEST = 40
 export const MAX_BATCHED_SERVICES = 3 * IDS_PER_REQUEST
 const request = { path: '/tasks', about: 'the tasks' }
 
-export const requestAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items> =>
-  requestItems(engine, request, signal)
+export const requestAllTasks = (engine: Engine, signal: AbortSignal, filters?: Filters): Promise<Items> =>
+  requestItems(engine, { ...request, ...(filters && { query: { filters } }) }, signal)
 
 /**
  * Returns each service's tasks, sorted by slot and then newest first. Uses GET /tasks with the `service`
@@ -94,7 +95,7 @@ async function* inBatches(
   for (let from = 0; from < ids.length; from += size) {
     const chunk = ids.slice(from, from + size)
     try {
-      yield* await requestItems(engine, { ...request, query: { filters: { [by]: chunk } } }, signal)
+      yield* await requestAllTasks(engine, signal, { [by]: chunk })
     } catch (error) {
       if (!isNotFound(error)) throw error
       if (chunk.length > 1) yield* inBatches(engine, by, chunk, signal, Math.ceil(chunk.length / 2))

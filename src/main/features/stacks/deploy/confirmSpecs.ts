@@ -11,15 +11,16 @@ import { listServices } from '../../../core/docker/api/services.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { rawService } from '../../../core/state/read/rawService.ts'
 import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 
 export async function* confirmSpecs(
   updates: AsyncIterable<StepStatus>,
-  services: readonly DesiredService[],
+  pending: PendingPlan,
   tools: StepTools,
   stop: AbortSignal,
 ): AsyncGenerator<StepStatus> {
-  const find = (engine: Engine, signal: AbortSignal) => findReplaced(engine, services, signal)
+  const find = (engine: Engine, signal: AbortSignal) => findReplaced(engine, pending, signal)
   for await (const status of updates) {
     if (status.state !== 'converged') {
       yield status
@@ -44,10 +45,10 @@ export async function* confirmSpecs(
 
 async function findReplaced(
   engine: Engine,
-  services: readonly DesiredService[],
+  { services, plan }: PendingPlan,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const found = await listServices(engine, signal)
+  const found = await listServices(engine, signal, { filters: { label: [`${STACK_LABEL}=${plan.stack}`] } })
   const byName = new Map(found.map((each) => [getPath(each, 'Spec', 'Name'), each]))
   return services.flatMap(({ name, live, changes }) => {
     if (!byName.has(name)) return name

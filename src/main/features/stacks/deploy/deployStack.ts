@@ -13,6 +13,7 @@ import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { deployInTurn, type AcceptedDeploy } from './deployInTurn.ts'
 import { checkReplacement } from '../plan/replacement.ts'
+import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -87,7 +88,8 @@ export async function startDeploy(
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
-  const live = await readLiveSwarm(engine, signal)
+  const configs = pendingPlan.services.flatMap(({ spec }) => usedObjects(spec).configs)
+  const live = await readLiveSwarm(engine, signal, { stack: plan.stack, configs })
   assertPlanIsCurrent(pendingPlan, live)
   const proposal = proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed)
   await tools.preflight({ ...proposal, replacedProject: replacement?.project }, { engine, signal })

@@ -120,7 +120,8 @@ export function runDeploySteps(
         const credentials = desired.keepsLogin === true ? null : await logins(desired.image)
         const send = () =>
           request.send(context, stop, (engine, requestSignal) => {
-            const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
+            const readNetworks = (): Promise<NetworkNames> =>
+              readNetworkNames(engine, plan.stack, requestSignal)
             const registryAuth = credentials ?? undefined
             const apply = () =>
               applyService(engine, { desired, ids, registryAuth, networks: readNetworks }, requestSignal)
@@ -232,7 +233,7 @@ export function runDeploySteps(
     describeState: () =>
       `${pendingPlan.replacement ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
   }
-  return confirmSpecs(runSteps(steps, summary, tools, signal), pendingPlan.services, tools, signal)
+  return confirmSpecs(runSteps(steps, summary, tools, signal), pendingPlan, tools, signal)
 }
 
 const waitForExitStep = ({ id, name }: LiveService): Step => ({
@@ -356,8 +357,8 @@ const withServiceName = (
   },
 })
 
-const readNetworkNames = async (engine: Engine, signal: AbortSignal): Promise<NetworkNames> =>
-  networkNames((await readLiveSwarm(engine, signal)).networks)
+const readNetworkNames = async (engine: Engine, stack: string, signal: AbortSignal): Promise<NetworkNames> =>
+  networkNames((await readLiveSwarm(engine, signal, { stack, configs: [] })).networks)
 
 function describeSuccess({ plan }: PendingPlan, services: number): string {
   const changed = plan.items.filter(({ verb }) => verb !== 'leave').length

@@ -100,7 +100,11 @@ export async function planSource(
 ): Promise<PendingPlan> {
   const original = await loadValidFiles(request, signal)
   const [live] = await Promise.all([
-    readLiveSwarm(engine, signal),
+    readLiveSwarm(engine, signal, {
+      configs: Object.entries(original.file.configs).map(([key, config]) =>
+        engineName(request.stack, key, config),
+      ),
+    }),
     stacks.history.sync(request.connectionId, request.stack, signal),
   ])
   const allRevisions = stacks.revisions.listAll(state.info?.swarmId ?? '', request.stack)

@@ -176,7 +176,10 @@ export function stackPlanHandlers({
       const history = await readAllRevisions(connectionId, stack, signal, true)
       if (history.length === 0 || history[0]?.revision.filesUnavailable)
         return { revision: null, services: [] }
-      const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal)
+      const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal, {
+        stack,
+        configs: [],
+      })
       const liveRevisions = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
       return {
         revision: liveRevisions.newest?.revision.number ?? null,

@@ -11,6 +11,10 @@ import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import { listServices } from '../../../core/docker/api/services.ts'
 import { splitUpdatePin } from '../../services/index.ts'
+import { RESERVED_PREFIX, isReservedName } from '../../../core/docker/api/internalConfigs.ts'
+import { IDS_PER_REQUEST } from '../../../core/state/read/tasksByService.ts'
+import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 
 export interface LiveService {
   readonly id: string
@@ -53,7 +57,7 @@ export interface LiveObject {
   readonly spec: Json
 }
 
-/** Includes the objects of all stacks, because a stack's ports and names can conflict with any of them. */
+/** By default, includes the objects of all stacks, because a stack's ports and names can conflict with any of them. */
 export interface LiveSwarm {
   readonly services: readonly LiveService[]
   readonly networks: readonly LiveNetwork[]
@@ -86,13 +90,42 @@ const objectRecord = z.looseObject({
   Spec: z.looseObject({ Name: z.string(), Labels: labelMap, Data: z.string().nullish() }),
 })
 
+interface LiveScope {
+  /** Limits the services to this stack. */
+  readonly stack?: string
+  /** Limits the configs to these names and their versions, because Docker lists each config with its content. */
+  readonly configs?: readonly string[]
+}
+
+async function listConfigs(
+  engine: Engine,
+  names: LiveScope['configs'],
+  signal: AbortSignal,
+): Promise<unknown[]> {
+  if (names?.length === 0) return []
+  const name = [...new Set(names?.map((each) => versionOf(each).base))]
+  // Docker matches prefixes, which must not select Swarmdeck's own configs.
+  const isUnfiltered =
+    name.length === 0 ||
+    name.length > IDS_PER_REQUEST ||
+    name.some((each) => isReservedName(each) || RESERVED_PREFIX.startsWith(each.toLowerCase()))
+  return listRawObjects(engine, 'config', signal, isUnfiltered ? {} : { filters: { name } })
+}
+
 /** GET /networks omits some networks that services use, such as `host`. These are inspected individually. */
-export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promise<LiveSwarm> {
+export async function readLiveSwarm(
+  engine: Engine,
+  signal: AbortSignal,
+  scope: LiveScope = {},
+): Promise<LiveSwarm> {
   const [rawServices, rawNetworks, secrets, configs] = await Promise.all([
-    listServices(engine, signal, { status: true }),
+    listServices(engine, signal, {
+      status: true,
+      ...(scope.stack !== undefined && { filters: { label: [`${STACK_LABEL}=${scope.stack}`] } }),
+    }),
     listRawNetworks(engine, signal),
     listRawObjects(engine, 'secret', signal),
-    listRawObjects(engine, 'config', signal),
+    listConfigs(engine, scope.configs, signal),
   ])
   const services = rawServices.map(parseLiveService)
   const listedNetworks = rawNetworks.map(parseLiveNetwork)
