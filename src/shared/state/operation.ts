@@ -51,6 +51,8 @@ const advice = z.object({
   /** Lines for the user to copy into a stack file. */
   yaml: z.string().optional(),
   offer: z.object({ label: z.string(), action }).optional(),
+  /** True if a stack's file lacks the change. */
+  isFileStale: z.boolean().optional(),
 })
 export type Advice = z.infer<typeof advice>
 

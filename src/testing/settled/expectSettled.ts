@@ -14,9 +14,11 @@ export interface SettledOptions {
   readonly timeoutMs?: number
 }
 
+type ConnectedApp = Pick<LabApp, 'app' | 'context' | 'connectionId'>
+
 const REQUEST_TIMEOUT_MS = 60_000
 
-export function toTarget({ app, context, connectionId }: LabApp): SettledTarget {
+export function toTarget({ app, context, connectionId }: ConnectedApp): SettledTarget {
   return {
     client: localClient(contract, app.windowHandlers, context.caller),
     connectionId,
@@ -30,7 +32,7 @@ export function toTarget({ app, context, connectionId }: LabApp): SettledTarget 
 
 /** Retries, because alerts end with their next evaluation. The default timeout is shorter than any lock's expiry. */
 export async function expectSettled(
-  app: LabApp | SettledTarget,
+  app: ConnectedApp | SettledTarget,
   { except = [], staleAdvice, timeoutMs = 30_000 }: SettledOptions = {},
 ): Promise<void> {
   const target = 'client' in app ? app : toTarget(app)

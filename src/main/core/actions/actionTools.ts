@@ -111,6 +111,8 @@ export interface ActionTools {
   readonly hostAccess?: () => HostAccess | null
   /** Adds a listener for the outcome of the action's operation. Returns false if the operation has ended. */
   readonly onOperationEnd?: (listener: Required<AcceptedAction>['onEnd']) => boolean
+  /** Adds advice to the operation's result, once per text. */
+  readonly addAdvice?: (advice: Advice) => void
   /** Set if an automation rule started the action. */
   readonly imageRule?: ImageRule
 }
@@ -130,13 +132,15 @@ export interface StackFileTools {
   ): Promise<PreviewBody>
   /**
    * Call before the service changes.
-   * @returns a function that writes the stack file. That function reports failures as warnings.
+   * @returns a function that writes the stack file. That function reports failures as warnings, and in the result.
    */
   prepareWrite(
     context: ActionContext,
     request: StackFileRequest,
     change: (spec: RawSpec) => RawSpec,
   ): Promise<(specs: SpecPair) => Promise<StackFileResult>>
+  /** Call before a service is removed. The result then says if the stack's saved file still defines it. */
+  reportRemoval(context: ActionContext, spec: RawSpec): Promise<void>
   previewConstraints(
     context: ActionContext,
     changes: readonly SpecPair[],
@@ -186,6 +190,7 @@ export interface StackFileRelocation {
 
 export interface StackFileRequest {
   readonly service: string
+  /** Defaults to true in the window, and to false for scripts and rules. */
   readonly stackFile?: boolean | undefined
   /** The previous spec, if the service has already changed. */
   readonly before?: RawSpec

@@ -61,11 +61,15 @@ export function createServiceSteps(
       const { Spec: after } = await readService(engine, spec.Name, signal)
       const before = withConstraints(after, constraintsOf(unpinned))
       const file = await prepareStackFileChange({ engine, tools, signal }, [before, after])
-      if (file instanceof AppError)
+      if (file === null) return { state: 'done', detail: '' }
+      if (file instanceof AppError) {
+        const text = `Update the constraints of ${spec.Name} in the file of ${stack}. ${file.message}`
+        tools.addAdvice?.({ text, isFileStale: true })
         return {
           state: 'done',
           detail: `Update the service’s constraints in the stack file. ${file.message}`,
         }
+      }
       const { onEnd } = await saveChangedFile(file, tools, [before, after])
       onEnd('converged', `Adapted the constraints of ${spec.Name} to the new nodes`)
       return { state: 'done', detail: 'The new constraints were saved to the stack file' }

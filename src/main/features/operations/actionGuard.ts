@@ -2,7 +2,7 @@
 // problems and a refusal leaves everything untouched. Any other write to a service is checked as it is sent.
 import { getAffectedResources, type Action } from '../../../shared/actions/index.ts'
 import { preventsStart } from '../../../shared/compose/planSummary.ts'
-import type { ActionPreview } from '../../../shared/state/operation.ts'
+import type { ActionPreview, Advice } from '../../../shared/state/operation.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
@@ -115,12 +115,14 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
       if (!hasEnded) endListeners.push(listener)
       return !hasEnded
     }
+    const advice = new Map<string, Advice>()
+    const addAdvice = (each: Advice): void => void advice.set(each.text, each)
     let accepted: AcceptedAction
     try {
       accepted = await actions.run(action, {
         ...context,
         engine: writes.guard(engine),
-        tools: { ...tools, preflight, onOperationEnd },
+        tools: { ...tools, preflight, onOperationEnd, addAdvice },
       })
     } catch (error) {
       // The request may have taken effect, so the constraints stay until the services are running.
@@ -151,7 +153,11 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
         await accepted.verify?.(steps, signal)
         for (const id of writes.pinned) await runToEnd(returnToNode(id, pins, steps, signal))
       },
-      advice: () => [...(accepted.advice?.() ?? []), ...describeLostRollbacks(results, writes.pinned)],
+      advice: () => [
+        ...(accepted.advice?.() ?? []),
+        ...describeLostRollbacks(results, writes.pinned),
+        ...advice.values(),
+      ],
       onEnd: (finalState, detail) => {
         for (const id of writes.pinned) pins.releaseLater(id)
         hasEnded = true

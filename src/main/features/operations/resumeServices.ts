@@ -74,7 +74,13 @@ export function createServiceResumer(deps: ResumeDeps) {
       if (operations.hasScaled(connectionId, id)) return 'ok'
       const isWanted = service !== null && !isStoppedSpec(service.Spec)
       if (isWanted && replicasOf(service.Spec) === to) {
-        const action = { kind: 'service.scale', service: id, replicas: from, from: to } as const
+        const action = {
+          kind: 'service.scale',
+          service: id,
+          replicas: from,
+          from: to,
+          stackFile: false,
+        } as const
         await operations.run(connectionId, action, deps.caller)
       }
       if (!operations.hasScaled(connectionId, id)) replicas.remove(connectionId, id)

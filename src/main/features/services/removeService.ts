@@ -4,7 +4,7 @@ import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { removeService as removeDockerService } from '../../core/docker/api/services.ts'
-import { readService } from '../../core/state/read/rawService.ts'
+import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import {
   liveTasks,
@@ -23,9 +23,11 @@ export async function removeService(
   engine: Engine,
   action: RemoveAction,
   signal: AbortSignal,
+  beforeRemove?: (spec: RawSpec) => Promise<void>,
 ): Promise<AcceptedAction> {
   const service = await readService(engine, action.service, signal)
   const { Name: name } = service.Spec
+  await beforeRemove?.(service.Spec)
   await removeDockerService(engine, service.ID, signal, { about: `service ${name}` })
   return {
     target: { kind: 'service', id: service.ID, name },
@@ -96,5 +98,8 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
 
 export const remove = defineAction<'service.remove'>({
   preview: (action, context) => previewServiceAction(action, context, removePreview),
-  run: (action, { engine, signal }) => removeService(engine, action, signal),
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    return removeService(engine, action, signal, (spec) => tools.stackFile.reportRemoval(context, spec))
+  },
 })

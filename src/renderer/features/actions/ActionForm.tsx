@@ -100,13 +100,12 @@ export function ActionForm(props: ActionFormProps) {
   const ruleSaver = useSaveAsRule(connectionId, onClose, props.ruleActions ?? redactedActions)
   const { isEditing } = ruleSaver
   const [first] = actions
-  const [ruleChangesFile, setRuleChangesFile] = useState(
-    !isEditing || (first !== undefined && 'stackFile' in first && first.stackFile === true),
-  )
+  const requestsFile = first !== undefined && 'stackFile' in first ? first.stackFile : undefined
+  const [ruleChangesFile, setRuleChangesFile] = useState(!isEditing || requestsFile === true)
   const { trigger } = ruleSaver
   const { kind } = trigger.values
-  // Only a rule may skip the stack file, because a frequent rule would fill the stack's history.
-  const changesFile = ruleChangesFile || (!isEditing && kind === 'now')
+  // The user may skip the stack file only in a rule, because a frequent rule would fill the stack's history.
+  const changesFile = !isEditing && kind === 'now' ? requestsFile !== false : ruleChangesFile
   const [previewActions, cacheKeyActions] = useMemo(
     () => [withStackFile(actions, changesFile), withStackFile(redactedActions, changesFile)],
     [actions, redactedActions, changesFile],
@@ -257,6 +256,7 @@ const toNotes = (text: string | null): Consequence[] => (text ? [{ tone: 'idle',
 const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'service.scale',
   'service.image',
+  'service.edit',
   'service.rollback',
   'service.move',
   'secret.rotate',
@@ -266,7 +266,7 @@ const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'volume.mount',
 ])
 
-/** Sets `stackFile` on the actions that can also update the service's stack file. */
+/** The window saves the stack file by default, but a rule needs the choice in its actions. */
 const withStackFile = (actions: readonly ActionInput[], stackFile: boolean): readonly ActionInput[] =>
   actions.map((each) => (CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each))
 

@@ -112,6 +112,14 @@ describe('scaling', () => {
     expect(dialog.run.mock.calls[0]?.[0].action).toMatchObject({ replicas: 5, stackFile: true })
   })
 
+  it('leaves the stack file alone if an undo asks for that', async () => {
+    const stackFile = { path: 'shop.yml', now: 'replicas: 2', after: 'replicas: 5' }
+    const dialog = open([{ ...scale, stackFile: false }], { preview: () => preview({ stackFile }) })
+    await userEvent.type(screen.getByRole('textbox', { name: 'Replicas' }), '{Backspace}5{Enter}')
+    await waitFor(() => expect(dialog.run).toHaveBeenCalledOnce())
+    expect(dialog.run.mock.calls[0]?.[0].action).toMatchObject({ stackFile: false })
+  })
+
   it('shows the worst warning first, folds the rest, and does not let an early Enter confirm it', async () => {
     const consequences = (['ok', 'warn', 'idle', 'bad'] as const).map((tone) => ({
       tone,

@@ -39,6 +39,22 @@ it('offers Undo for an operation that has just finished', async () => {
   await vi.waitFor(() => expect(inputsOf('actions.preview')).toMatchObject([{ action: undo }]))
 })
 
+it.each([true, undefined])(
+  'the collapsed tray says if the stack file lacks the change: %s',
+  async (isFileStale) => {
+    renderCluster(<OperationsTray connectionId="c1" />).emitOperation(
+      operation({
+        title: 'Updating web',
+        state: 'converged',
+        endedAt,
+        advice: [{ text: 'Edit it.', isFileStale }],
+      }),
+    )
+    const { textContent } = await screen.findByRole('button', { name: /Updating web.*done/ })
+    expect(textContent.includes('stack file not updated')).toBe(isFileStale === true)
+  },
+)
+
 it('keeps an older failure reachable', async () => {
   const { emitOperation } = renderCluster(<OperationsTray connectionId="c1" />)
   emitOperation(

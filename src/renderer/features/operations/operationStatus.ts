@@ -14,19 +14,22 @@ export const operationStatuses: Readonly<Record<OperationState, LabeledStatus>> 
   stopped: { status: 'hold', word: 'Stopped' },
 }
 
+const hasStaleFile = ({ advice = [] }: Pick<Operation, 'advice'>): boolean =>
+  advice.some(({ isFileStale }) => isFileStale)
+
 export const operationStatus = ({
   state,
   error = null,
-  action,
-}: Pick<Operation, 'state'> & Partial<Pick<Operation, 'error' | 'action'>>): LabeledStatus => {
+  advice,
+}: Pick<Operation, 'state'> & Partial<Pick<Operation, 'error' | 'advice'>>): LabeledStatus => {
   if (wasInterrupted({ error })) return { status: 'hold', word: 'Interrupted' }
-  if (state === 'converged' && action?.kind === 'swarm.backup') return { status: 'ok', word: 'Done' }
+  if (hasStaleFile({ advice })) return { status: 'warn', word: 'Done (stack file not updated)' }
   return operationStatuses[state]
 }
 
 /** How long a finished operation stays in the collapsed tray. */
 const RESULT_VISIBLE_MS = 12_000
-/** The most recently finished operation stays visible longer if it has an Undo button or a URL to open. */
+/** The most recently finished operation stays visible longer if it has an Undo button, a URL or a warning. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
 export const getDeployedUrl = (operation: Pick<Operation, 'state' | 'log' | 'links'>): string | null =>
@@ -55,7 +58,7 @@ export function selectTrayOperations(operations: readonly Operation[], now: numb
   const getVisibleMs = (operation: Operation): number => {
     if (operation.endedAt !== latest) return RESULT_VISIBLE_MS
     if (needsAttention(operation)) return Infinity
-    return operation.undo !== null || getDeployedUrl(operation) !== null
+    return operation.undo !== null || getDeployedUrl(operation) !== null || hasStaleFile(operation)
       ? ACTIONABLE_VISIBLE_MS
       : RESULT_VISIBLE_MS
   }

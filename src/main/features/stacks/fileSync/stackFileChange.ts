@@ -80,14 +80,31 @@ type Stacks = StackActionTools['stacks']
 
 export const imageLabel = 'deploy.labels.com.docker.stack.image'
 
-/** Applies a service change to a copy of the last deploy's files. If that is not possible, returns an error. */
+/**
+ * Applies a service change to a copy of the last deploy's files. If that is not possible, returns an error, or null
+ * if the files already have the new values.
+ */
 export const prepareStackFileChange = (
   context: ActionContext<StackActionTools>,
   specs: SpecPair,
-): Promise<PreparedChange | AppError> =>
-  catchFileUnchanged(async () =>
-    editNewestRevision(context.tools.stacks, await readSavedStack(context, stackOfSpec(specs[0])), specs),
+): Promise<PreparedChange | AppError | null> =>
+  catchFileUnchanged(async () => {
+    const { stacks } = context.tools
+    const saved = await readSavedStack(context, stackOfSpec(specs[0]))
+    const change = await catchFileUnchanged(async () => editNewestRevision(stacks, saved, specs))
+    return change instanceof AppError && returnsToFile(stacks, saved, specs) ? null : change
+  })
+
+/** Whether the change restores the deployed values, as the undo of an unsaved change does. */
+function returnsToFile(stacks: Stacks, saved: SavedStack, [before, after]: SpecPair): boolean {
+  const { revision, document } = getNewestRevision(stacks, saved)
+  const deployed = document.digests[after.Name]
+  if (revision.outcome !== 'converged' || deployed === undefined) return false
+  const next = digestSpec(after, saved.live)
+  return findChangedFields(digestSpec(before, saved.live), next).every(
+    (field) => next[field] === deployed[field],
   )
+}
 
 export async function catchFileUnchanged<T>(prepare: () => Promise<T>): Promise<T | AppError> {
   try {
@@ -293,7 +310,12 @@ export function applyChangeToFile(
     if (file.root === null || services === null || !hasKey(services, name)) continue
     const service = inlineValue(file, services, name)
     if (!isMap(service) || previous === undefined || next === undefined) continue
-    applyMapDiff(file, service, getOnlyService(previous), getOnlyService(next))
+    const [from, to] = [getOnlyService(previous), getOnlyService(next)]
+    const image = valueOf(service, 'image')
+    // In a template, the image's variable only holds an answer to the form, so a new image replaces it.
+    if (source.template && isScalar(image) && !isSame(valueOf(from, 'image'), valueOf(to, 'image')))
+      image.value = textOf(valueOf(to, 'image'))
+    applyMapDiff(file, service, from, to)
     for (const section of ['networks', 'volumes', 'secrets', 'configs']) {
       for (const { key, value } of mapIn(next, section)?.items ?? []) {
         if (hasKey(mapIn(previous, section), keyOf(key)) || hasKey(mapIn(file.root, section), keyOf(key)))

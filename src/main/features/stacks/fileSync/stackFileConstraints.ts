@@ -95,8 +95,14 @@ function describeManualEdit(stack: string, changes: readonly SpecPair[], reason:
   return {
     text: `${reason} Add these lines to the file of ${stack}, or its next deploy will remove the pin:`,
     yaml: stringify({ services: Object.fromEntries(services) }),
+    isFileStale: true,
   }
 }
+
+const describeManualUnpin = (stack: string, reason: string): Advice => ({
+  text: `${reason} If the file of ${stack} has this pin, remove it there too.`,
+  isFileStale: true,
+})
 
 /** Returns the edits that the user must make in files that Swarmdeck does not own or cannot change. */
 async function forEachStack(
@@ -108,12 +114,13 @@ async function forEachStack(
   const advice: Advice[] = []
   for (const [stack, changes] of Map.groupBy(changed, ([before]) => stackOfSpec(before))) {
     if (stack === null) continue
+    const addsPin = changes.some(([, after]) => after.TaskTemplate.Placement?.Constraints?.some(namesNode))
     let reason: string | null = null
     try {
       const saved = await readSavedStack(context, stack)
       const file = editFiles(context, saved, changes)
       // If the saved file already has the constraints, a deploy of another file has removed them.
-      if (file === null || isDeployedElsewhere(context, saved))
+      if (addsPin && (file === null || isDeployedElsewhere(context, saved)))
         reason = 'The last deploy came from a pipeline or a command line.'
       if (file !== null)
         await apply(
@@ -123,8 +130,8 @@ async function forEachStack(
     } catch (error) {
       reason = errorMessage(error)
     }
-    const addsPin = changes.some(([, after]) => after.TaskTemplate.Placement?.Constraints?.some(namesNode))
-    if (reason !== null && addsPin) advice.push(describeManualEdit(stack, changes, reason))
+    if (reason === null) continue
+    advice.push(addsPin ? describeManualEdit(stack, changes, reason) : describeManualUnpin(stack, reason))
   }
   return advice
 }

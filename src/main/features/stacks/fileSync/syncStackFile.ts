@@ -8,6 +8,7 @@ import type { ActionContext, PreviewBody } from '../../../core/actions/defineAct
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import type {
+  ActionTools,
   StackFileResult,
   SpecPair,
   StackFileRequest,
@@ -34,6 +35,15 @@ const defaultStaleWarning: StaleFileWarning = (stack) => [
   'Its Compose file still has the old values.',
 ]
 
+const shouldSave = ({ stackFile }: StackFileRequest, { caller }: ActionTools): boolean =>
+  stackFile ?? (caller.via !== 'rest' && caller.ruleId === undefined)
+
+const reportStaleFile = (tools: ActionTools, stack: string, reason: string): void =>
+  tools.addAdvice?.({
+    text: `Make this change in the file of ${stack} too, or its next deploy will revert it. ${reason}`.trim(),
+    isFileStale: true,
+  })
+
 /** Extends the preview of a service change to show whether the stack's Compose file is updated too. */
 async function preview(
   context: ActionContext<StackActionTools>,
@@ -45,7 +55,8 @@ async function preview(
   const stack = findAffectedStack(specs)
   if (stack === null) return body
   const file = await prepare(context, request, specs)
-  return file === null ? body : withFileChange(body, request, stack, file, describeStaleFile)
+  const stackFile = shouldSave(request, context.tools)
+  return file === null ? body : withFileChange(body, { stackFile }, stack, file, describeStaleFile)
 }
 
 /** Returns null if the files need no change, or the reason why they cannot be changed. */
@@ -114,10 +125,11 @@ async function prepareSave(
   change: (spec: RawSpec) => RawSpec,
 ): Promise<(specs: SpecPair) => Promise<StackFileResult>> {
   const skipSave = async (): Promise<StackFileResult> => ({ warnings: [] })
-  if (request.stackFile !== true) return skipSave
+  if (!shouldSave(request, context.tools)) return skipSave
   const before = request.before ?? (await readService(context.engine, request.service, context.signal)).Spec
   const plannedSpecs = [before, change(before)] as const
-  if (findAffectedStack(plannedSpecs) === null) return skipSave
+  const stack = findAffectedStack(plannedSpecs)
+  if (stack === null) return skipSave
   const file = await prepare(context, request, plannedSpecs)
   if (file === null) return skipSave
   return async (specs) => {
@@ -139,6 +151,7 @@ async function prepareSave(
       }
     } catch (thrown) {
       const { message } = toAppError(thrown, 'The new revision')
+      reportStaleFile(context.tools, stack, message)
       return { warnings: [`The stack’s file was not updated. ${message}`] }
     }
   }
@@ -157,11 +170,20 @@ async function revertFile(
   onEnd('converged', `${before.Name} was rolled back automatically`)
 }
 
+async function reportRemoval({ tools, signal }: ActionContext<StackActionTools>, spec: RawSpec) {
+  const stack = stackOfSpec(spec)
+  if (stack === null) return
+  const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
+  const [newest] = tools.stacks.revisions.list(swarmId, stack)
+  if (newest !== undefined && spec.Name in newest.document.digests) reportStaleFile(tools, stack, '')
+}
+
 export function stackFileTools(stacks: StackTools): StackFileTools {
   const withStacks = (context: ActionContext) => ({ ...context, tools: { ...context.tools, stacks } })
   return {
     preview: (context, ...rest) => preview(withStacks(context), ...rest),
     prepareWrite: (context, ...rest) => prepareSave(withStacks(context), ...rest),
+    reportRemoval: (context, spec) => reportRemoval(withStacks(context), spec),
     previewConstraints: (context, ...rest) => previewConstraints(withStacks(context), ...rest),
     saveConstraints: (context, ...rest) => saveConstraints(withStacks(context), ...rest),
     previewRotation: async (context, rotation, stack, body, describeStaleFile) => {
@@ -175,7 +197,10 @@ export function stackFileTools(stacks: StackTools): StackFileTools {
         describeStaleFile,
       )
     },
-    saveRotation: (context, ...rest) =>
-      catchFileUnchanged(() => saveFileRotation(withStacks(context), ...rest)),
+    saveRotation: async (context, rotation, stack) => {
+      const saved = await catchFileUnchanged(() => saveFileRotation(withStacks(context), rotation, stack))
+      if (saved instanceof AppError) reportStaleFile(context.tools, stack, saved.message)
+      return saved
+    },
   }
 }

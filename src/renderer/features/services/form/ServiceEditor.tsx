@@ -150,7 +150,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
           : null)
   const send = useSendWithStorage(storage, () => {
     if (disabledReason !== null || run.busy || action?.kind !== 'service.edit') return
-    run.run([consent.apply({ ...action, stackFile: currentPreview?.stackFile !== undefined })])
+    run.run([consent.apply({ ...action, stackFile: currentPreview?.stackFile && true })])
   })
   const submit = form.onSubmit(send.request, (errors) => focusFirstError(form, errors))
   useHotkeys([['mod+Enter', () => submit()]], [])
