@@ -64,7 +64,7 @@ export const hostRoutes: readonly Route[] = [
     method: 'DELETE',
     path: '/containers/*',
     handle: ({ simulation, localNode, params }) => {
-      if (removeHelperContainer(params[0] ?? '')) return { status: 204 }
+      if (removeHelperContainer(params[0] ?? '', localNode)) return { status: 204 }
       const { Id, State } = find(simulation.cluster, localNode, params[0] ?? '')
       if (State === 'running' || State === 'paused')
         throw new DockerApiError(

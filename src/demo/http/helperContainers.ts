@@ -69,7 +69,12 @@ export const listHelperContainers = (localNode: DemoNode | undefined) =>
 export const isHelperContainer = (id: string): boolean => containers.has(id)
 export const getHelperVolume = (id: string): string => containers.get(id)?.volume ?? ''
 export const getDebuggedContainer = (id: string): string | undefined => containers.get(id)?.sharesWith
-export const removeHelperContainer = (id: string): boolean => containers.delete(id)
+
+/** @param node needed to find the container by its name */
+export function removeHelperContainer(idOrName: string, node?: DemoNode): boolean {
+  const named = listHelperContainers(node).find(({ Names }) => Names.includes(`/${idOrName}`))
+  return containers.delete(named?.Id ?? idOrName)
+}
 
 export function setHelperContainerState(id: string, to: 'start' | 'stop'): boolean {
   const found = containers.get(id)
