@@ -72,7 +72,7 @@ export function AlwaysOnPanel() {
   )
 }
 
-const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: 'center' })
+const reveal = (element: HTMLElement | null): void => element?.scrollIntoView({ block: 'center' })
 
 function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
   const { name, address, running, isOutdated, error } = host

@@ -74,11 +74,18 @@ export const backupColumns = ({
     label: 'Kind',
     width: 110,
     characters: (data) => formatDataKind(data).length + 2,
-    // The node's name tells copies of the same volume apart.
-    hideable: false,
     sortBy: formatDataKind,
     text: formatDataKind,
-    cell: formatDataKind,
+    cell: (data) => {
+      const text = formatDataKind(data)
+      if (data.node === null || !text.endsWith(` ${data.node}`)) return text
+      return (
+        <span className={classes.kind} title={text}>
+          <span>{text.slice(0, -data.node.length)}</span>
+          <span>{data.node}</span>
+        </span>
+      )
+    },
   },
   {
     id: 'last',
