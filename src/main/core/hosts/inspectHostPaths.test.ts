@@ -44,7 +44,7 @@ it('reads paths through the local shell', { tags: 'linux' }, async () => {
 
 it('tells on request whether a folder has content', { tags: 'linux' }, async () => {
   const { folder, host } = openLocalHost()
-  for (const path of ['full/.hidden', 'disk/lost+found', 'empty'])
+  for (const path of ['full/.hidden', 'disk/lost+found', 'disk/@Recycle', 'empty'])
     mkdirSync(join(folder, path), { recursive: true })
   const paths = ['full', 'disk', 'empty', 'missing'].map((name) => join(folder, name))
   const found = await inspectHostPaths(host, paths, never, { withContent: true })

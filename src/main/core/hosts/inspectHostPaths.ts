@@ -6,6 +6,7 @@ import { listOf } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Host } from './host.ts'
 import { runAsRootIfPossible } from './runAsRootIfPossible.ts'
+import { GREP_SYSTEM_FOLDERS } from '../../../shared/storage/systemFolders.ts'
 
 /** A file server that does not respond blocks `stat`, so each path has its own limit. */
 const PATH_TIMEOUT_SECONDS = 5
@@ -13,8 +14,7 @@ const TIMEOUT_MS = 20_000
 
 /** Prints one line for each path. Accessing `PATH/.` triggers an automount. */
 const INSPECT_PATH = `[ -d "$2/." ]; found=$(stat -L -c '%f %u:%g %a' -- "$2" 2>&1); echo "path $1 \${found##*: }|$(readlink -f -- "$2" || readlink -m -- "$2")"`
-/** A new file system is empty, although it has a lost+found folder. */
-const INSPECT_CONTENT = `${INSPECT_PATH}; [ -d "$2" ] || exit; [ -r "$2" ] || echo "content $1 Permission denied"; ls -A -- "$2/" | grep -qvx lost+found && echo "content $1 found"`
+const INSPECT_CONTENT = `${INSPECT_PATH}; [ -d "$2" ] || exit; [ -r "$2" ] || echo "content $1 Permission denied"; ls -A -- "$2/" | grep -qv ${GREP_SYSTEM_FOLDERS} && echo "content $1 found"`
 
 /** Omits the source and the options, which may contain a password. */
 const LIST_FSTAB = `awk '$1 !~ /^#/ { print "fstab", $2, $3, ($4 ~ /(^|,)noauto(,|$)/ ? "noauto" : "auto") }' /etc/fstab`

@@ -1,7 +1,7 @@
 // Shell scripts that read and change files in a container, with BusyBox or GNU tools. Each takes the root of the
 // location (empty for a task), a path below that root, and its own arguments.
 import { FILE_EXIT } from '../../../shared/model/containers/containerFile.ts'
-import { CHECK_READABLE } from '../storage/index.ts'
+import { checkReadableScript } from '../storage/index.ts'
 
 export const MAX_LISTED_FILES = 200_000
 
@@ -64,7 +64,7 @@ exit 0`,
 
   nfsMounts: `while read -r _ point type _; do case $type in nfs|nfs4) printf '%s\\n' "$point";; esac; done </proc/self/mounts`,
 
-  readable: `enter "$path"; set -- .\n${CHECK_READABLE}`,
+  readable: `enter "$path"; set -- .\n${checkReadableScript()}`,
 
   archive: `
 enter "$path"; true <. || exit

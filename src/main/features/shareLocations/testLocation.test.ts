@@ -27,7 +27,11 @@ describe('the content of a new location', { tags: 'linux' }, () => {
   }
 
   it.each([
-    [['new/@eaDir', 'new/lost+found', 'old/a'], 'open', 'new is empty, and old has'],
+    [
+      ['new/@eaDir', 'new/@Recently-Snapshot', 'new/lost+found', 'old/a'],
+      'open',
+      'new is empty, and old has',
+    ],
     [['new', 'old'], 'said No route to host', 'new is empty, and old may have'],
     [['old/a'], 'open', 'new cannot be read'],
   ])('is refused with %j and the old port %s', async (folders, port, message) => {

@@ -10,6 +10,7 @@ import {
   type RunScript,
 } from '../storage/index.ts'
 import type { PlannedVolume } from './relocationPlan.ts'
+import { GREP_SYSTEM_FOLDERS } from '../../../shared/storage/systemFolders.ts'
 
 type Options = PlannedVolume['options']
 const EXIT_EMPTY = 3
@@ -17,7 +18,7 @@ const EXIT_EMPTY = 3
 /** Ignores the entries that a file system or a NAS creates. */
 const CONTENT_SCRIPT = [
   `ls -A ${mountPoint} >/dev/null 2>&1 || { ${PRINT_OWNER}; exit 1; }`,
-  `ls -A ${mountPoint} | grep -qvxE 'lost.found|@eaDir|@Recycle|#recycle|[.#]snapshot|[.]zfs|[.]DS_Store' || exit ${EXIT_EMPTY}`,
+  `ls -A ${mountPoint} | grep -qv ${GREP_SYSTEM_FOLDERS} -e .DS_Store || exit ${EXIT_EMPTY}`,
 ].join('\n')
 
 async function readContent(run: RunScript, options: Options) {

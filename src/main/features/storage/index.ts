@@ -74,7 +74,7 @@ export {
 } from './replaceData/replaceHostPath.ts'
 export {
   assertKeepsOwner,
-  CHECK_READABLE,
+  checkReadableScript,
   checkShareEmpty,
   detectSquash,
   findImageWithTar,

@@ -95,6 +95,30 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(statSync(to).mode & 0o7777).toBe(0o700)
   })
 
+  it('ignores the system folders of two shares', async () => {
+    for (const each of [from, to]) mkdirSync(join(each, '#recycle'))
+    writeFileSync(join(from, '#recycle', 'deleted'), 'old')
+    mkdirSync(join(from, 'photos', '@eaDir'), { recursive: true })
+    mkdirSync(join(to, '@Recently-Snapshot'))
+    if (canChown) chownSync(from, 33, 33)
+    chmodSync(from, 0o750)
+    expect(await copy('env', 'FROM_SHARE=yes')).toBeNull()
+    expect(readdirSync(to, { recursive: true, encoding: 'utf8' }).sort()).toEqual([
+      '#recycle',
+      '@Recently-Snapshot',
+      'data.db',
+      'photos',
+      'photos/@eaDir',
+    ])
+    expect(statSync(to)).toMatchObject({ uid: statSync(from).uid, mode: statSync(from).mode })
+  })
+
+  it('copies a local folder that is named like a system folder', async () => {
+    mkdirSync(join(from, '.streams'))
+    expect(await copy()).toBeNull()
+    expect(readdirSync(to)).toContain('.streams')
+  })
+
   it('detects a name conflict in a dry run, without copying anything', async () => {
     mode = 'check'
     expect(await copy()).toBeNull()

@@ -2,6 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { SET_CP_OPTIONS } from '../replaceData/replaceShareContents.ts'
 import { NO_SQUASH_ADVICE } from '../replaceData/squashedShare.ts'
+import { GREP_SYSTEM_FOLDERS, pruneSystemFolders } from '../../../../shared/storage/systemFolders.ts'
 
 /** The script's exit codes. They must not collide with the exit codes of cp or the shell. */
 const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84, notFolderOwner: 85 } as const
@@ -14,14 +15,18 @@ const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84, notF
 export type CopyMode = 'check' | 'copy' | 'verify'
 
 /** Succeeds if the folder `$to` has no files. */
-export const IS_TARGET_EMPTY = '[ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]'
+export const IS_TARGET_EMPTY = `[ -z "$(ls -A "$to" | grep -v ${GREP_SYSTEM_FOLDERS} | head -n 1)" ]`
 
 /**
  * Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`.
  * `$RUN_AS` is set if `chooseCopyUser` has chosen the user and checked the owners.
+ * `$FROM_SHARE` leaves out the source's system folders. In a local volume, folders with such names are data.
  */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
+  'cd "$from" || exit 1',
+  `skips=; [ -z "$FROM_SHARE" ] || skips=$(ls -A | grep ${GREP_SYSTEM_FOLDERS})`,
+  `find_data() { if [ -z "$skips" ]; then find . $depth "$@"; else find . $depth ${pruneSystemFolders('.')} "$@"; fi; }`,
   // Write a probe file to the target and look for it in the source. This detects two dangerous cases:
   // - The source and target are the same share, mounted with different server names or options. cp would
   //   truncate each file before reading it.
@@ -36,7 +41,7 @@ const script = [
   // must differ from root and from the default owner of new files on the target.
   'owner() { set -- $(ls -dln "$1"); echo "$3:$4"; }',
   'made=$(owner "$to/$probe") lost=',
-  'other=$(find "$from" ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" | head -n 1)',
+  'other=$(find_data ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" -print | head -n 1)',
   'if [ -z "$shows$RUN_AS" ] && [ -n "$other" ]; then',
   '  lost=$(owner "$other")',
   '  chown "$lost" "$to/$probe" && [ "$(owner "$to/$probe")" = "$lost" ] && lost=',
@@ -53,23 +58,26 @@ const script = [
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
   // Skip a glob that matched no files, which the shell passes through as literal text.
   '  [ -e "$each" ] || [ -L "$each" ] || continue',
+  `  [ -z "$skips" ] || ! echo "$name" | grep -q ${GREP_SYSTEM_FOLDERS} || continue`,
   // Many file systems have a lost+found folder. An empty lost+found in the source is not a conflict.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
   `  exit ${EXIT_CODES.taken}`,
   'done',
   '[ "$mode" != check ] || exit 0',
-  'cd "$from" || exit 1',
   SET_CP_OPTIONS,
   // Copying "." overwrites the target folder's owner and mode, so copy "." only if the target is empty.
-  `if [ -z "$keeps_root" ] && ${IS_TARGET_EMPTY}; then cp $cp_options . "$to/"`,
-  `else find . -mindepth 1 -maxdepth 1 -exec sh -c "cp $cp_options"' "$@" "$0/"' "$to" {} +; fi || exit 1`,
+  `${IS_TARGET_EMPTY} || keeps_root=yes`,
+  'if [ -z "$keeps_root$skips" ]; then cp $cp_options . "$to/"',
+  `else (depth='-mindepth 1 -maxdepth 1'; find_data -exec sh -c "cp $cp_options"' "$@" "$0/"' "$to" {} +); fi || exit 1`,
+  // As with cp, a share that cannot set owners or modes is not an error.
+  '[ -z "$skips" ] || [ -n "$keeps_root" ] || { chown "$old" "$to"; chmod "$(stat -c %a .)" "$to"; }',
   'sync',
   '[ "$mode" = verify ] || exit 0',
   `sums='old=$(md5sum "$@") && cd "$0" && new=$(md5sum "$@") && [ "$old" = "$new" ]'`,
   `exists='cd "$0" && ls -dln "$@" >/dev/null'`,
-  `find . -type f -exec sh -c "$sums" "$to" {} + || exit ${EXIT_CODES.differs}`,
-  `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${EXIT_CODES.differs}`,
+  `find_data -type f -exec sh -c "$sums" "$to" {} + || exit ${EXIT_CODES.differs}`,
+  `find_data "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${EXIT_CODES.differs}`,
 ].join('\n')
 
 /**

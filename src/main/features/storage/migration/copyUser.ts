@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import {
   assertKeepsOwner,
-  CHECK_READABLE,
+  checkReadableScript,
   dependsOnGroup,
   detectSquash,
   findOwner,
@@ -15,6 +15,7 @@ import {
   uidOf,
   type RunInFolder,
 } from '../replaceData/squashedShare.ts'
+import { pruneSystemFolders } from '../../../../shared/storage/systemFolders.ts'
 
 interface CopyFolder {
   readonly name: string
@@ -35,7 +36,7 @@ async function findReader({ name, run }: CopyFolder, first: string, maxUsers: nu
   const users = new Set([first])
   let path = ''
   for (const user of users) {
-    const result = await run(user, CHECK_READABLE)
+    const result = await run(user, checkReadableScript(pruneSystemFolders('"$1"')))
     if (!isDenied(result)) return user
     path = /\/from\/(.+?)(?:\/\.)?'?: Permission denied/.exec(result.output)?.[1] ?? path
     if (users.size < maxUsers) users.add(parseOwner(result) ?? user)

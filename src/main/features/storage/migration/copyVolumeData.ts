@@ -13,6 +13,7 @@ import { runScript, scriptMount } from '../replaceData/replaceVolumeContents.ts'
 import { inFolder, isDenied, notWritableError, ROOT_USER } from '../replaceData/squashedShare.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import { getVolumeLocation, type DriverConfig } from '../volumes/volumeLocation.ts'
+import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 
 /**
  * The label on the temporary containers that copy volumes. It identifies containers left over from a crash.
@@ -73,7 +74,10 @@ export async function* copyVolumeData(
     const body = {
       Image: image,
       User: chosen?.user ?? '0',
-      Env: [`RUN_AS=${chosen?.user ?? ''}`],
+      Env: [
+        `RUN_AS=${chosen?.user ?? ''}`,
+        `FROM_SHARE=${shareOf(request.from.driver, request.from.options) === null ? '' : 'yes'}`,
+      ],
       Cmd: copyCommand('/from', '/to', `.swarmdeck-copy-${randomUUID()}`, mode),
       Entrypoint: [],
       Tty: true,

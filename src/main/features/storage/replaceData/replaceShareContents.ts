@@ -7,6 +7,7 @@ import {
   type ScriptResult,
   type SwapNames,
 } from './replaceVolumeContents.ts'
+import { SYSTEM_FOLDERS } from '../../../../shared/storage/systemFolders.ts'
 
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
@@ -22,25 +23,23 @@ export const EXIT_FOUND_INTERRUPTED = 86
 
 /** A restore does not move or overwrite Swarmdeck's top-level entries. */
 const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
-/** At the top of a share or a disk, these entries belong to the file server or the file system. */
-const RESERVED_NAMES = ['lost+found', '.snapshot', '.zfs', '#snapshot', '#recycle', '@eaDir']
 
 export const isReservedName = (name: string): boolean =>
-  RESERVED_NAMES.includes(name) || RESERVED_PREFIXES.some((prefix) => name.startsWith(prefix))
+  SYSTEM_FOLDERS.includes(name) || RESERVED_PREFIXES.some((prefix) => name.startsWith(prefix))
 
-export const RESERVED_NAME_PATTERNS = [...RESERVED_PREFIXES.map((prefix) => `${prefix}*`), ...RESERVED_NAMES]
+export const RESERVED_NAME_PATTERNS = [...RESERVED_PREFIXES.map((prefix) => `${prefix}*`), ...SYSTEM_FOLDERS]
 
 const START = 'cd "$1" || exit 1; stage=$2 before=$3'
 const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${EXIT_SWAP_INCOMPLETE}`
 /**
  * `move` leaves the names in `$skipped` in place. Each name has a slash on both sides. If `$ordinary` is set,
- * `RESERVED_NAMES` count as data.
+ * `SYSTEM_FOLDERS` count as data.
  */
 export const FUNCTIONS = [
   'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
   'reserved() {',
   `  case $1 in ${RESERVED_PREFIXES.map((prefix) => `${prefix}*`).join('|')}) return 0 ;; esac`,
-  `  case $1 in ${RESERVED_NAMES.map((name) => `'${name}'`).join('|')}) [ -z "$ordinary" ] ;; *) return 1 ;; esac`,
+  `  case $1 in ${SYSTEM_FOLDERS.map((name) => `'${name}'`).join('|')}) [ -z "$ordinary" ] ;; *) return 1 ;; esac`,
   '}',
   'move() {',
   '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',

@@ -91,11 +91,12 @@ export async function checkShareEmpty(run: RunInFolder): Promise<ScriptResult> {
 /**
  * Fails if the user cannot read something in the folder `$1`, and prints that entry's owner. BusyBox's `test -r` would
  * not ask the server. Files may disappear meanwhile, so other errors do not count.
+ * @param prune arguments for `find` that skip entries
  */
-export const CHECK_READABLE = `try='for each; do
+export const checkReadableScript = (prune = ''): string => `try='for each; do
   if [ -d "$each" ]; then true <"$each/."; else true <"$each"; fi || stat -c "owner %u:%g" "$each"
 done'
-denied=$(find "$1" \\( -type d ! -perm -005 -o -type f ! -perm -004 \\) -exec sh -c "$try" sh {} + 2>&1 | grep -E '^owner |Permission denied$')
+denied=$(find "$1" ${prune} \\( -type d ! -perm -005 -o -type f ! -perm -004 \\) -exec sh -c "$try" sh {} + 2>&1 | grep -E '^owner |Permission denied$')
 printf '%s\\n' "$denied" | grep -m 1 'denied$' >&2 || exit 0
 printf '%s\\n' "$denied" | grep -m 1 ^owner >&2; exit 1`
 
