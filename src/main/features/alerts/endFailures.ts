@@ -58,6 +58,8 @@ export function createFailureEnder({ audit, runsDeploy }: EndFailuresDeps) {
     service: Service,
   ): Promise<boolean> {
     const { what, target: stack, at: startedAt, outcome, failure } = entry
+    // Its services either work on the new volume, or were migrated back.
+    if (what === 'volume.migrate') return true
     if (!DEPLOY_ACTIONS.has(what)) return UPDATE_ACTIONS.has(what) && outcome !== 'rolledBack'
     const version = outcome === 'rolledBack' ? undefined : failure.version
     if (what.startsWith('stack.'))
@@ -98,7 +100,9 @@ export function createFailureEnder({ audit, runsDeploy }: EndFailuresDeps) {
   }
 }
 
-function findServices({ what, target }: FailureEntry, { services }: ClusterState): Service[] {
+function findServices({ what, target, failure }: FailureEntry, { services }: ClusterState): Service[] {
+  if (what === 'volume.migrate')
+    return [...services.values()].filter(({ name }) => failure.services?.includes(name))
   // A failed removal can leave volumes or networks behind.
   if (!/^(?:stack|service|app)\./.test(what) || what.endsWith('.remove')) return []
   const field = what.startsWith('stack.') ? 'stack' : 'name'

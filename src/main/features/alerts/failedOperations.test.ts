@@ -126,3 +126,18 @@ it('a failure ends without a recovery if another tool removes the stack', async 
   expect(await watch(sampleState({ services: [] }))).toEqual([])
   expect(await watch(withShop())).toEqual([])
 })
+
+it('ends a failed migration once its switched services are healthy', async () => {
+  record('volume.migrate')
+  expect(await watch(withShop())).toEqual(['failing'])
+  audit.noteFailure(1, { services: ['shop'] })
+  expect(await watch(withShop({ health: 'crashLooping' }))).toEqual(['failing'])
+  expect(await watch(withShop())).toEqual(['ok'])
+})
+
+it('shows the cause of a later deploy that paused', () => {
+  record('stack.deploy')
+  record('stack.deploy', 'running')
+  audit.settle(2, 'paused', 'Another cause')
+  expect(check()).toMatchObject([{ because: 'Another cause' }])
+})

@@ -80,11 +80,24 @@ function listFailures(audit: AuditLog, connectionId: string): FailureEntry[] {
   const latest = new Map(entries.filter(hasFailed).map((each) => [keyOf(each), each]))
   return [...latest.values()].flatMap((entry) => {
     if (entry.who === RULE_USER ? entry.what !== 'stack.deployNewest' : entry.at <= getExpiryTime()) return []
+    // A paused update is reported as its service's problem, but its cause replaces that of an earlier attempt.
+    const { detail } =
+      entries.findLast(
+        (each) =>
+          each.id > entry.id &&
+          each.outcome === 'paused' &&
+          keyOf(each) === keyOf(entry) &&
+          DEPLOY_ACTIONS.has(each.what),
+      ) ?? entry
     const successes = entries.filter(
       ({ id, target, outcome }) =>
         id > entry.id && target === entry.target && (outcome === 'converged' || outcome === 'done'),
     )
-    return { ...entry, failure: { ...entry.failure, end: entry.failure.end ?? findEnd(entry, successes) } }
+    return {
+      ...entry,
+      detail,
+      failure: { ...entry.failure, end: entry.failure.end ?? findEnd(entry, successes) },
+    }
   })
 }
 
