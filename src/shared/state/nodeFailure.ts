@@ -50,7 +50,7 @@ export const nodeFailure = z.object({
   node: idAndName,
   /** True if the managers would lose their majority. Without a quorum, no tasks are rescheduled. */
   quorumLost: z.boolean(),
-  /** Names of services that would have no running tasks until the node recovers. */
+  /** Names of services that would have no running tasks, or no file server, until the node recovers. */
   down: z.array(z.string()),
   /** Names of services that would have no running tasks until Docker reschedules them on another node. */
   interrupted: z.array(z.string()),

@@ -212,7 +212,7 @@ export const operation = z.object({
   log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),
   /** After a successful deploy, the log line that lists the published URLs. */
   links: z.string().optional(),
-  /** The services whose sites failed the check after the last step. */
+  /** The services that the operation left broken, or whose sites failed the check after the last step. */
   failedServices: z.array(z.string()).optional(),
   /** The ID of a later operation that replaced this one's result, such as the rollback of a paused update. */
   supersededBy: z.string().optional(),

@@ -9,7 +9,7 @@ import { readTraefikOptions } from '../network/traefikSettings.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
 import { readPorts, readSpecPairs } from '../services/serviceSettings.ts'
 
-type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'openApiPort' | 'plainPasswords'>
+type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'mountsHostPath' | 'openApiPort' | 'plainPasswords'>
 export type ExposedService = Pick<Service, 'name' | 'image' | 'labels' | 'ports'> & ExposureFacts
 
 export interface Exposure extends Pick<ExposureFinding, 'kind' | 'serious' | 'title' | 'reason' | 'fix'> {
@@ -41,12 +41,16 @@ export function readExposureFacts(spec: Json): ExposureFacts {
   const plainPasswords = (variables ?? []).filter((variable) =>
     readSpecPairs(spec, 'env').some(([name, value]) => name === variable && value !== ''),
   )
+  const mountsHostPath = listOf(getPath(container, 'Mounts')).some((mount) =>
+    /^\/(?!etc\/(?:localtime|timezone)$|usr\/share\/zoneinfo)/.test(textOf(getPath(mount, 'Source'))),
+  )
   const mountsDockerSocket = listOf(getPath(container, 'Mounts')).some((mount) =>
     containsDockerSocket(textOf(getPath(mount, 'Source')), getPath(mount, 'ReadOnly') === true),
   )
   const openApiPort = readOpenApiPort(recordOf(container))
   return {
     ...(openApiPort !== null && { openApiPort }),
+    ...(mountsHostPath && { mountsHostPath }),
     ...(mountsDockerSocket && { mountsDockerSocket }),
     ...(plainPasswords.length > 0 && { plainPasswords }),
   }

@@ -59,7 +59,7 @@ export const isEngine20 = (): boolean => dockerIn(1, 'version', '-f', '{{.Server
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
 /** Connects to the VM's swarm, with the VM as a jump host. */
-export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
+export async function vmApp(deps: Partial<AppDeps> = {}, worksInBackground = false): Promise<LabApp> {
   const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
   const lab = await connectTestApp(
     () => ({
@@ -76,7 +76,7 @@ export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
         key: keyOf(inVm('cat', `/var/tmp/swarm-lab/node${node}/host_key.pub`)),
       })),
     ],
-    false,
+    worksInBackground,
     deps,
   )
   const { connectionId, context, app } = lab

@@ -7,6 +7,9 @@ import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { formatOperation, type LabApp } from '../lab/labApp.ts'
+import type { ShareInput } from '../../shared/model/data/networkShare.ts'
+import { draftMigration } from '../../shared/storage/migrationForm.ts'
+import type { Volume } from '../../shared/model/data/volume.ts'
 
 export const clientOf = ({ app, context }: LabApp) => localClient(contract, app.handlers, context.caller)
 
@@ -32,7 +35,7 @@ export async function deployWithVolume(
 volumes:
   data:
 `
-  const source = { files: [{ path: 'stack.yml', text, encoding: 'utf8' as const }], compose: ['stack.yml'] }
+  const source = toSource(text)
   const { connectionId } = lab
   const plan = await clientOf(lab).stacks.plan({
     connectionId,
@@ -60,3 +63,25 @@ export async function planSavedFile(lab: LabApp, stack: string): Promise<StackPl
 
 export const serviceVerbs = ({ items }: StackPlan): string[] =>
   items.flatMap(({ kind, verb }) => (kind === 'service' ? verb : []))
+
+/** Returns what the migration dialog sends if the user only selects this share. */
+export async function draftDefaultMigration(lab: LabApp, name: string, share: ShareInput) {
+  const { connectionId } = lab
+  const client = clientOf(lab)
+  const profile = await client.volumes.saveProfile({ name: `For ${name}`, share })
+  let volume: Volume | undefined
+  for await (const { volumes } of client.volumes.read({ connectionId }))
+    volume = volumes.find((each) => each.name === name)
+  if (volume === undefined) throw new Error(`There is no volume ${name}.`)
+  const services = await client.services.list({ connectionId })
+  // The lab cannot pull the default helper image.
+  const image = services.find(({ id }) => id === volume.services[0]?.id)?.image ?? ''
+  return draftMigration({ volume, profile, services, image }).action
+}
+
+export const toSource = (text: string) => ({
+  files: [{ path: 'stack.yml', text, encoding: 'utf8' as const }],
+  compose: ['stack.yml'],
+  env: {},
+  profiles: [],
+})

@@ -34,6 +34,7 @@ export interface StepStatus {
   readonly steps: readonly OperationStep[]
   readonly exitCode?: number
   readonly evidence?: string | undefined
+  readonly failedServices?: string[]
   /** Replaces the undo, for an action that had to wait before it could plan its changes. */
   readonly undo?: Action | null
 }

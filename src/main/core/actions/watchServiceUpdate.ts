@@ -27,6 +27,7 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { readLogTail } from '../logs/readLogTail.ts'
 import { evidenceOf } from '../state/health/explainServiceState.ts'
 import { isUnhealthy, PROBABLY_UNHEALTHY } from '../state/health/taskFailure.ts'
+import { explainDeniedChown } from '../state/health/mountFailure.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
 const DEFAULT_MONITOR_NS = 5e9
@@ -140,9 +141,11 @@ export function watchServiceUpdate(
         ...(culprit.healthCheck === undefined ? [] : [evidenceOf(culprit) ?? '']),
       ]
       const failsHealthCheck = isUnhealthy(culprit) && culprit.error !== PROBABLY_UNHEALTHY
+      const cause = service.data.shares === undefined ? null : explainDeniedChown(output)
       // The output stays out of `detail`, which also goes to the audit log and to alert channels.
       return {
         ...status,
+        ...(cause !== null && { detail: `${status.detail}. ${cause}` }),
         failsHealthCheck,
         log: status.log.toSpliced(-1, 0, ...output),
         ...toEvidence(output),

@@ -17,6 +17,8 @@ import type { DrainContext, PlacementIndex, ServiceMove } from './drain/drainPla
 import { quorumOf, faultToleranceOf } from './roles/quorum.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import { isDatabase, publishesDatabasePort } from '../../../shared/databases/databasePorts.ts'
+import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/swarm/unpin.ts'
+import { namesNode } from '../../../shared/swarm/dataPin.ts'
 
 export type FailureAnalysisState = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>
 
@@ -109,6 +111,15 @@ export function findPlacementCauses(
       ]
     }
     const text = `Only ${nameOf(node)} meets the placement constraints: ${formatList(blocking)}.`
+    if (blocking.every(namesNode) && canUnpinFrom(node, service)) {
+      const risk = findUnpinRisk(service)
+      const remedy =
+        risk === undefined
+          ? 'Unpin the service, because it has no data on this node.'
+          : `Unpin it only if the node is lost. ${risk}`
+      const action = risk === undefined ? { label: 'Unpin…', action: toUnpinAction([service], node) } : null
+      return [{ kind: 'constraint', text, remedy, action }]
+    }
     return [{ kind: 'constraint', text, remedy: suggestConstraintFix(blocking), action: null }]
   }
   const kinds = Map.groupBy(
@@ -131,8 +142,7 @@ export function findPlacementCauses(
 
 function suggestConstraintFix(constraints: readonly string[]): string {
   const labels = constraints.filter((each) => labelKeyOf(each) !== null && each.includes('=='))
-  if (constraints.some((each) => /^node\.(?:hostname|id)\s*==/i.test(each.trim())))
-    return 'Change the constraint to use a label that several nodes share.'
+  if (constraints.some(namesNode)) return 'Remove the constraint if the service does not depend on this node.'
   if (constraints.some((each) => /^node\.role\s*==\s*manager/i.test(each.trim())))
     return 'Promote a second node to manager, or drop the constraint.'
   if (labels.length === constraints.length)

@@ -92,7 +92,7 @@ test.each(['node.hostname==node4', 'node.id==id-node4', 'node.labels.disk==ssd']
       ({ causes }) => causes.find(({ kind }) => kind === 'constraint')?.remedy,
     )
     expect(db).toMatch(/^Keep the service on node4/)
-    expect(web).toMatch(/label/)
+    expect(web).toMatch(constraint.includes('labels') ? /label/ : /^Unpin/)
   },
 )
 
@@ -242,4 +242,26 @@ test.each(['logsAndCaches', 'possiblyShared'])('%s do not tie a service to its n
     createState([serviceOf('web', { data })], [taskOf('web.1', 'node4')]),
   )
   expect(points).toMatchObject([{ causes: [{ kind: 'oneReplica' }] }])
+})
+
+const onShare = (server: string, changes: Partial<Service> = {}) => {
+  const data = { written: ['a'], localVolumes: [], hostPaths: [], shareLocations: { a: `${server}:/srv` } }
+  const nodes = [...threeManagers, nodeOf('node4'), nodeOf('node5', { address: '192.0.2.5' })]
+  return createState([serviceOf('wiki', { data, ...changes })], [taskOf('wiki.1', 'node4')], nodes)
+}
+
+test('a service depends on the node that serves its share', () => {
+  expect(findingLines('node5', onShare('192.0.2.5'))).toEqual([
+    'bad: wiki would lose access to shared data until node5 is back.',
+  ])
+  expect(failureOf('node4', onShare('node4'))).toMatchObject({ down: ['wiki'], interrupted: [] })
+  expect(failureOf('node5', onShare('192.0.2.50')).down).toEqual([])
+})
+
+test('offers to unpin a service whose data is shared, unless it is a database', () => {
+  const offers = ['wiki:1', 'influxdb:2'].map((image) => {
+    const state = onShare('nas', { image, constraints: ['node.hostname==node4'] })
+    return failureOf('node4', state).findings[0]?.action?.action.kind
+  })
+  expect(offers).toEqual(['service.unpin', undefined])
 })

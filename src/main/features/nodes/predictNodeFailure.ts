@@ -18,6 +18,7 @@ import {
   causesOf,
   suggestQuorumFix,
 } from './failureImpact.ts'
+import { usesShareOn } from '../../../shared/storage/fileServer.ts'
 
 const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: SwarmNode): DrainContext => ({
   node,
@@ -36,7 +37,14 @@ export function* predictNodeFailure(
   const placement = yield* buildPlacementIndex(context)
   const moves = yield* planMoves(context, placement)
   const quorumLost = breaksQuorum(nodes, node)
-  const impacts = moves.flatMap((move) => impactOf(move, node, placement, quorumLost) ?? [])
+  const shareUsers = [...state.services.values()].flatMap((service) =>
+    service.health !== 'stopped' && service.health !== 'complete' && usesShareOn(node, service)
+      ? service.name
+      : [],
+  )
+  const impacts = moves
+    .filter(({ service }) => !shareUsers.includes(service.name))
+    .flatMap((move) => impactOf(move, node, placement, quorumLost) ?? [])
   const withOutcome = (outcome: ServiceImpact['outcome']): ServiceImpact[] =>
     impacts.filter((each) => each.outcome === outcome)
   const [down, interrupted, reduced] = [withOutcome('down'), withOutcome('interrupted'), withOutcome('fewer')]
@@ -49,6 +57,7 @@ export function* predictNodeFailure(
   )
   const findings = [
     ...quorumFindings(nodes, node, quorumLost),
+    ...shareFindings(shareUsers, node),
     ...downFindings(down, context, quorumLost),
     ...reducedFindings(reduced, context, quorumLost),
     ...interruptedFindings(interrupted, context),
@@ -61,7 +70,7 @@ export function* predictNodeFailure(
   return {
     node: toNodeRef(node),
     quorumLost,
-    down: down.map(serviceName),
+    down: [...shareUsers, ...down.map(serviceName)],
     interrupted: interrupted.map(serviceName),
     reduced: reduced.map(({ move: { service }, remaining }) => ({
       name: service.name,
@@ -117,6 +126,21 @@ function quorumFindings(
     : [finding('ok', `The other ${remaining} managers would keep the swarm working.`)]
 }
 
+function shareFindings(names: readonly string[], node: SwarmNode): FailureFinding[] {
+  if (names.length === 0) return []
+  const host = nameOf(node)
+  return [
+    finding(
+      'bad',
+      `${formatList(names, 6)} would lose access to shared data until ${host} is back.`,
+      `${host} is also the file server.`,
+      {
+        remedies: ['Move the share to a server outside the swarm.'],
+      },
+    ),
+  ]
+}
+
 function downFindings(
   down: readonly ServiceImpact[],
   context: DrainContext,
@@ -137,6 +161,7 @@ function downFindings(
       causes.map(({ text }) => text).join(' '),
       {
         remedies: [...new Set(causes.map(({ remedy }) => remedy))],
+        action: causes.find(({ action }) => action !== null)?.action ?? null,
         service: { id, name },
       },
     )

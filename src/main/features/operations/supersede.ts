@@ -25,11 +25,18 @@ const rotatesResultOf = ({ connectionId, action }: Operation, earlier: Operation
   ((action.kind === 'secret.rotate' && action.secret === earlier.target.name) ||
     (action.kind === 'config.rotate' && action.config === earlier.target.name))
 
+const migratesResultOf = ({ connectionId, action }: Operation, earlier: Operation): boolean =>
+  connectionId === earlier.connectionId &&
+  action.kind === 'volume.migrate' &&
+  earlier.action.kind === 'volume.migrate' &&
+  action.volume === earlier.action.name
+
 /** Whether the result of `earlier` no longer describes its object. */
 export const supersedes = (later: Operation, earlier: Operation): boolean =>
   replacesRollout(later, earlier) ||
   (later.state === 'converged' &&
     (rotatesResultOf(later, earlier) ||
+      migratesResultOf(later, earlier) ||
       (hasSameTarget(later, earlier) &&
         later.action.kind === earlier.action.kind &&
         later.title === earlier.title)))
@@ -44,6 +51,7 @@ export function outdatesUndo(later: Operation, earlier: Operation): boolean {
   if (kind === 'compose.restore' && later.action.kind === kind && later.state !== 'converged') return false
   return (
     rotatesResultOf(later, earlier) ||
+    migratesResultOf(later, earlier) ||
     (hasSameTarget(later, earlier) && (kind === later.action.kind || kind === later.undo?.kind))
   )
 }

@@ -19,6 +19,7 @@ import {
 import { addPin, checkPin, pinService, removePin, removePinCommand } from './temporaryConstraints.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { localData } from '../../../shared/model/swarm/service.ts'
 
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000
@@ -38,6 +39,8 @@ export interface StoppedService {
    * data is about to be copied to those nodes.
    */
   readonly gainsLocalData?: boolean
+  /** The IDs of the nodes with an existing local volume that the service is about to mount. */
+  readonly returnsTo?: readonly string[]
 }
 
 /**
@@ -101,22 +104,21 @@ export function suspendRecovery(
  * `restartServicesStep` removes the constraints.
  */
 export function pinServiceStep(
-  { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,
+  { id, name, gainsLocalData, returnsTo = [] }: Omit<StoppedService, 'replicas'>,
   { pins }: ReplicaJournal,
 ): Step {
   return {
     title: `Keep ${name} on its node`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const pinned = yield* retryRequest(tools, signal, async (engine, requestSignal) => {
-        const dataNodes =
-          pins &&
-          (await findDataNodes(
-            engine,
-            await readService(engine, id, requestSignal),
-            requestSignal,
-            gainsLocalData,
-          ))
-        if (!dataNodes || dataNodes.length === 0) return null
+        if (!pins) return null
+        const service = await readService(engine, id, requestSignal)
+        const isReturning = returnsTo.length > 0 && localData(summarizeSpec(service.Spec)).length === 0
+        const current =
+          (await findDataNodes(engine, service, requestSignal, isReturning || gainsLocalData)) ?? []
+        const isThere = current.length > 0 && current.every((node) => returnsTo.includes(node))
+        const dataNodes = isReturning && !isThere ? returnsTo : current
+        if (dataNodes.length === 0) return null
         const { nodes } = tools.state()
         await pinService(engine, id, dataNodes, { nodes, journal: pins }, requestSignal)
         return nodeNames(dataNodes, nodes)

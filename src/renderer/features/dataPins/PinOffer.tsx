@@ -4,6 +4,7 @@ import { ClusterContext, useClusterSelect, useLiveCluster } from '../../api/clus
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { PinButton } from './PinButton.tsx'
 import { usePinSuggestion } from './usePinSuggestion.ts'
+import { ExportReminder } from '../storage/ExportReminder.tsx'
 
 export function PinOffer() {
   // A dismissal in a swarm of one node does not count, because no service could move then.
@@ -18,12 +19,13 @@ export function PinOffer() {
 }
 
 /** For a page outside the cluster's routes. */
-export function ClusterPinOffer({ connectionId }: { readonly connectionId: string }) {
+export function NewNodeNotices({ connectionId }: { readonly connectionId: string }) {
   const store = useLiveCluster(connectionId)
   return (
     store && (
       <ClusterContext value={store}>
         <PinOffer />
+        <ExportReminder />
       </ClusterContext>
     )
   )

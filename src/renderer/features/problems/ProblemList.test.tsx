@@ -1,7 +1,7 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { health, node, reason } from '../../../testing/renderer/apiFixtures.ts'
+import { health, node, reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { toListRow } from './listRows.ts'
 import { ProblemList } from './ProblemList.tsx'
@@ -73,4 +73,23 @@ it('stops offering to remove a node once it is back', async () => {
   expect(choices.map(({ textContent }) => textContent)).toEqual(['Bring it back', 'Remove it from the swarm'])
   page.setSnapshot({ nodes: [node({ id: 'n1' })], health: health({ reasons: [] }) })
   await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
+})
+
+it('offers to unpin only the services that have no data on a dead node', async () => {
+  const page = renderRow([{ ...nodeDown, downSince }])
+  const pinned = (name: string, localVolumes: string[], hostname = 'node1') =>
+    service({
+      id: name,
+      name,
+      running: 0,
+      constraints: [`node.hostname==${hostname}`],
+      data: { written: ['files'], localVolumes, hostPaths: [] },
+    })
+  page.setSnapshot({
+    nodes: [node({ id: 'n1', hostname: 'node1', state: 'down' })],
+    health: health({ reasons: [nodeDown] }),
+    services: [pinned('wiki', []), pinned('notes', ['files']), pinned('blog', [], 'node2')],
+  })
+  await userEvent.click(screen.getByRole('button', { name: 'Recover…' }))
+  expect(await screen.findByRole('heading', { name: /^Run/ })).toHaveTextContent('Run wiki on another node')
 })

@@ -12,6 +12,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from '../../ui/NumberedSteps.module.css'
 import { toRemoveAction } from '../nodeConnections/nodeHelpers.ts'
 import { RejoinButton } from './RejoinButton.tsx'
+import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/swarm/unpin.ts'
 
 export function RecoverNodeButton({
   id,
@@ -59,6 +60,13 @@ function Choices({ nodeId, openedOn, onClose }: ChoicesProps) {
   if (isOver) return null
   const { because, remedy, action, rejoin } = finding
   const waiting = services.filter((service) => isWaitingForNode(service, node)).map(({ name }) => name)
+  const pinned = services.filter(
+    (service) => service.running < service.desired && canUnpinFrom(node, service),
+  )
+  // Each service with a risk is a separate decision.
+  const unpinGroups = [...Map.groupBy(pinned, (service) => findUnpinRisk(service) ?? '')].toSorted(
+    ([a], [b]) => a.localeCompare(b),
+  )
   // Otherwise, this dialog would return after the action's own, and offer a removal during a restore.
   const renderButton = (label: string, input: ActionInput) => (
     <div role="presentation" onClick={({ defaultPrevented }) => defaultPrevented || onClose()}>
@@ -77,6 +85,18 @@ function Choices({ nodeId, openedOn, onClose }: ChoicesProps) {
           {action !== null && renderButton(action.label, action.action)}
           {rejoin && <RejoinButton {...rejoin} />}
         </Choice>
+        {unpinGroups.map(([risk, group]) => (
+          <Choice
+            key={risk}
+            title={`Run ${formatList(
+              group.map(({ name }) => name),
+              3,
+            )} on another node`}
+            text={risk || 'No data needs to be restored.'}
+          >
+            {renderButton('Unpin…', toUnpinAction(group, node))}
+          </Choice>
+        ))}
         {waiting.length > 0 && (
           <Choice
             title="Restore its data on another node"

@@ -180,7 +180,9 @@ function fromFailure(
 /** The node's page still shows the effect of a failure. An image constraint is not the user's choice. */
 function isPlacedOnPurpose({ service, causes }: SinglePoint, { servicesById }: Cluster): boolean {
   const has = (cause: FailureCause['kind']): boolean => causes.some(({ kind }) => kind === cause)
-  const { constraints = [] } = servicesById.get(service?.id ?? '') ?? {}
+  const { constraints = [], data } = servicesById.get(service?.id ?? '') ?? {}
+  // Data is put on a share for failover, so this pin is probably left over.
+  if (data?.shares && causes.some(({ action }) => action?.action.kind === 'service.unpin')) return false
   return has('constraint') && (has('volume') || !constraints.every(isImageConstraint))
 }
 

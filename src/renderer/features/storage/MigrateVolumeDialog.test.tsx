@@ -71,7 +71,7 @@ it('disables copying if both volumes use the same share, and shows a copy error 
   })
   const copy = screen.getByRole('checkbox', { name: 'Copy the data' })
   const choose = async (name: string): Promise<void> => {
-    await userEvent.click(screen.getByRole('combobox', { name: 'Source' }))
+    await userEvent.click(screen.getByRole('combobox', { name: 'Destination' }))
     await userEvent.click(await screen.findByRole('option', { name }))
   }
   await choose('The same, newer')
@@ -102,9 +102,11 @@ it('appends a sub-folder to the share, and offers to create it', async () => {
       },
     },
   })
-  await userEvent.click(screen.getByRole('combobox', { name: 'Source' }))
+  await userEvent.click(screen.getByRole('combobox', { name: 'Destination' }))
   await userEvent.click(await screen.findByRole('option', { name: 'The same, newer' }))
   const folder = screen.getByRole('textbox', { name: 'Folder in the share' })
+  expect(folder).toHaveValue('data')
+  await userEvent.clear(folder)
   await userEvent.type(folder, '/a/b/')
   await waitFor(() =>
     expect(previewed.at(-1)).toMatchObject({ options: { device: ':/srv/data/a/b' }, createFolder: true }),

@@ -1,9 +1,11 @@
 // Switches the services that use a volume to a new volume. Can also copy the data and remove the old volume.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import type { ActionInput } from '../../../shared/actions/index.ts'
+import { useState } from 'react'
 import type { Volume } from '../../../shared/model/data/volume.ts'
-import { passwordPlaceholder, shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { draftMigration, suggestMigration } from '../../../shared/storage/migrationForm.ts'
+import { findUnpinRisk } from '../../../shared/swarm/unpin.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
@@ -11,7 +13,6 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { shareProfilesQuery, testImageQuery } from './shareQueries.ts'
 import classes from './Storage.module.css'
-import { getDataLocations } from './volumeLabels.ts'
 
 export interface MigrateVolumeDialogProps {
   readonly connectionId: string
@@ -19,65 +20,19 @@ export interface MigrateVolumeDialogProps {
   readonly control: DialogControl
 }
 
-/** Increments the name's numeric suffix: `data` becomes `data-2`, and `data-2` becomes `data-3`. */
-export function suggestVolumeName(name: string): string {
-  const [, stem = name, number] = /^(.*?)(?:-(\d+))?$/.exec(name) ?? []
-  return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
-}
-
-/** Normalizes the path. Returns null if it contains `.` or `..`, which could point outside the share. */
-function normalizeFolderPath(input: string): string | null {
-  const segments = input.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
-  return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')
-}
-
 export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVolumeDialogProps) {
   const client = useClient()
   const profiles = useQuery(shareProfilesQuery(client))
   const imageQuery = useQuery(testImageQuery(client, connectionId))
-  const form = useFormState({
-    initial: {
-      name: suggestVolumeName(volume.name),
-      to: 'local',
-      typedFolder: '',
-      mayCreate: true,
-      copy: volume.on.length > 0,
-      copyFrom: volume.on[0]?.nodeId ?? null,
-      image: '',
-      stopFirst: true,
-      removeOld: false,
-    },
-    suggested: { image: imageQuery.data?.image ?? '' },
-  })
-  const { name, to, typedFolder, mayCreate, copy, copyFrom, image, stopFirst, removeOld } = form.values
+  const services = useClusterSelect((state) => state.services)
+  const [to, setTo] = useState('local')
   const profile = profiles.data?.find(({ id }) => id === to) ?? null
-  const folder = profile === null ? '' : normalizeFolderPath(typedFolder)
-  const hasFolder = folder !== null && folder !== ''
-  const createFolder = hasFolder && mayCreate
-  const share =
-    profile === null
-      ? {}
-      : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
-  const options = hasFolder
-    ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
-    : share
-  const locations = getDataLocations(volume.on)
-  const [targetLocation] = getDataLocations([{ nodeId: '', driver: 'local', options }])
-  const isInPlace = profile !== null && locations.length === 1 && locations[0] === targetLocation
-  const willCopy = copy && !isInPlace
-  const needsSourceNode = willCopy && profile !== null && locations.length > 1
-  const action: ActionInput = {
-    kind: 'volume.migrate',
-    volume: volume.name,
-    name: name.trim(),
-    options,
-    ...(profile === null ? {} : { profile: profile.id }),
-    copy: willCopy,
-    ...(needsSourceNode && copyFrom !== null ? { copyFrom: [copyFrom] } : {}),
-    ...(willCopy ? { image, stopFirst } : {}),
-    ...(createFolder ? { image, createFolder } : {}),
-    removeOld,
-  }
+  const context = { volume, profile, services, image: imageQuery.data?.image ?? '' }
+  const suggested = suggestMigration(context)
+  const form = useFormState({ initial: suggested, suggested })
+  const { name, image, unpin, allowOverlap } = form.values
+  const { action, folder, isInPlace, needsSourceNode, unpinnable } = draftMigration(context, form.values)
+  const willCopy = action.copy
   const nameError =
     name.trim() === volume.name
       ? 'The new volume needs a different name.'
@@ -103,12 +58,13 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
               data-autofocus
             />
             <Select
-              label="Source"
+              label="Destination"
               data={[
                 { value: 'local', label: 'Local disk on each node' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
-              {...form.select('to')}
+              value={to}
+              onChange={(value) => setTo(value ?? to)}
             />
           </div>
           {profiles.data?.length === 0 && (
@@ -120,12 +76,18 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
             <TextInput
               label="Folder in the share"
               placeholder="None"
-              {...form.text('typedFolder')}
+              {...form.text('folder')}
               error={folder === null ? 'The path must not contain “.” or “..” segments.' : undefined}
               spellCheck={false}
             />
           )}
-          {hasFolder && (
+          {(allowOverlap || refusal?.field === 'allowOverlap') && (
+            <Checkbox
+              label="Allow an overlap with another volume’s folder"
+              {...form.checkbox('allowOverlap')}
+            />
+          )}
+          {Boolean(folder) && (
             <Checkbox label="Create the folder if it does not exist" {...form.checkbox('mayCreate')} />
           )}
           <Checkbox
@@ -154,6 +116,20 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
               <TextInput label="Helper image for the copy" {...form.text('image')} spellCheck={false} />
             </>
           )}
+          {unpinnable.map((service) => {
+            const isChecked = unpin.includes(service.name)
+            const others = unpin.filter((each) => each !== service.name)
+            return (
+              <Checkbox
+                key={service.id}
+                label={`Let ${service.name} run on any node`}
+                // If it is checked, the preview shows the risk as a warning.
+                description={isChecked ? undefined : findUnpinRisk(service)}
+                checked={isChecked}
+                onChange={() => form.set({ unpin: isChecked ? others : [...others, service.name] })}
+              />
+            )
+          })}
           <Checkbox label={`Remove ${volume.name} after the migration`} {...form.checkbox('removeOld')} />
         </div>
       )}

@@ -11,6 +11,9 @@ import typography from '../../ui/typography.module.css'
 import { emptyShare, fieldsFromAddress, type ShareForm } from './shareForm.ts'
 import classes from './Storage.module.css'
 import { ExportCommands } from './ExportCommands.tsx'
+import { isNodeServer } from '../../../shared/storage/fileServer.ts'
+import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 
 export interface ShareFieldsProps {
   readonly connectionId: string
@@ -35,6 +38,9 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
   // If the user enters a full share address, split it into fields when the input loses focus. Splitting on each
   // keystroke would break up a partial address such as `nas:/`.
   const typedAddress = fieldsFromAddress(form.server)
+  const serverNode = useClusterSelect(
+    ({ nodes }) => nodes.find((node) => isNodeServer(node, form.server.trim()))?.hostname,
+  )
   return (
     <div className={classes.form}>
       <TextInput
@@ -50,6 +56,11 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
           onChange(fields)
         }}
       />
+      {serverNode !== undefined && (
+        <StatusLabel status="warn" wrap>
+          This server is the node {serverNode}. If it fails, the share’s services stop working on every node.
+        </StatusLabel>
+      )}
       {form.kind === 'nfs' ? (
         <>
           <Exports connectionId={connectionId} server={form.server} onChoose={(path) => onChange({ path })}>

@@ -8,7 +8,7 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import type { Volume } from '../../../shared/model/data/volume.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import { ClusterContext, useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
@@ -25,6 +25,7 @@ import { toShareMove } from '../../../shared/storage/shareLocation.ts'
 export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectActions {
   const { name, on, services } = volume
   const connectionId = useConnectionId()
+  const store = useClusterStore()
   const opens = useActionItem()
   const addToStack = useAddToStack(connectionId)
   const backUp = useBackUpDialog()
@@ -65,7 +66,11 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
       run: () =>
         openDialog(
           `Migrate ${name}`,
-          (control) => <MigrateVolumeDialog connectionId={connectionId} volume={volume} control={control} />,
+          (control) => (
+            <ClusterContext value={store}>
+              <MigrateVolumeDialog connectionId={connectionId} volume={volume} control={control} />
+            </ClusterContext>
+          ),
           620,
         ),
     },

@@ -1,7 +1,7 @@
 // Status and labels for volumes.
 import { isNearlyFull } from '../../../shared/model/data/networkShare.ts'
-import type { NodeVolume, Volume } from '../../../shared/model/data/volume.ts'
-import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
+import type { Volume } from '../../../shared/model/data/volume.ts'
+import { mountOption, shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
@@ -64,18 +64,6 @@ export function getVolumeSource({ on, services }: Volume): string | null {
   const options = on[0]?.options ?? services[0]?.options ?? {}
   return shareAddress(options) ?? mountOption(options, 'addr')
 }
-
-/** Returns the distinct locations of a volume's data. A network share counts once, even if several nodes mount it. */
-export const getDataLocations = (
-  on: ReadonlyArray<Pick<NodeVolume, 'nodeId' | 'driver' | 'options'>>,
-): string[] => [
-  ...new Set(
-    on.map(({ nodeId, driver, options }) => {
-      const kind = volumeKind(driver, options)
-      return ['nfs', 'cifs'].includes(kind) ? `${kind} ${shareAddress(options) ?? nodeId}` : nodeId
-    }),
-  ),
-]
 
 /** Returns text such as `12 GiB of 2 TiB free`, or null if the volume is not a mounted network share. */
 export const formatFreeSpace = ({ space }: Volume): string | null =>

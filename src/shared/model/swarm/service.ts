@@ -248,6 +248,8 @@ export const service = z.object({
   traefik: traefikSettings.optional(),
   /** Whether the container's labels, as opposed to the service's, define Traefik routers. */
   hasContainerRouters: z.boolean().optional(),
+  /** Unlike `data`, this includes devices and system folders. The time zone does not count. */
+  mountsHostPath: z.boolean().optional(),
   mountsDockerSocket: z.boolean().optional(),
   /** The container port on which Traefik serves its API without a login. */
   openApiPort: z.number().optional(),

@@ -162,3 +162,16 @@ it('advises waiting if the pull limit was reached', () => {
     /^Wait/,
   )
 })
+
+it('names the export that paused an update, after the task has recovered elsewhere', () => {
+  const error =
+    'failed to mount local volume: mount :/srv:/var/lib/docker/volumes/a/_data, data: addr=nas: permission denied'
+  const update = { ...sampleService().update, message: 'early termination of task t1' }
+  const service = { ...sampleService({ update }), health: 'paused' } as const
+  expect(explainServiceState(service, [failed(error, { id: 't1' }), sampleTask()], nodes, now)).toMatchObject(
+    {
+      plain: expect.stringContaining('nas does not let this node mount /srv'),
+      remedy: expect.stringContaining('No NFS server yet?'),
+    },
+  )
+})

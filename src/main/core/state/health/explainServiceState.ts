@@ -43,7 +43,10 @@ export function explainServiceState(
   const cause = describeAbandoned(service, tasks, nodes) ?? causeOf(service, tasks, nodes)
   switch (service.health) {
     case 'paused':
-      return describePause(service, cause ?? describeEarlyExit(service, tasks))
+      return describePause(
+        service,
+        cause ?? describeEarlyExit(service, tasks) ?? describeBlamedMount(service, tasks, nodes),
+      )
     case 'updating':
     case 'rollingBack':
       if (cause === null) return describeAllocationWait(tasks, now)
@@ -80,6 +83,15 @@ const describeEarlyExit = (service: Service, tasks: readonly Task[]): Reason | n
   isExpectedExit(service, findBlamedTask(service.update.message, tasks))
     ? { plain: EARLY_EXIT.cause, engine: null, remedy: EARLY_EXIT.remedy }
     : null
+
+/** The replica may have recovered on another node, but the first node still cannot mount the share. */
+function describeBlamedMount(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
+  const task = findBlamedTask(service.update.message, tasks)
+  const outcome = parseMountFailure(task?.error ?? '')?.outcome
+  return task && (outcome === 'denied' || outcome === 'no-such-export')
+    ? describeFailure(task, service, tasks, nodes)
+    : null
+}
 
 function withRestartDelay(cause: Reason | null, service: Service, tasks: readonly Task[]): Reason | null {
   const isDelayed = service.overdue > 0 && hasLongRestartDelay(service) && tasks.some(isHeldBack)

@@ -125,17 +125,29 @@ const MOUNT_ERROR =
  */
 const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|permission denied)/i
 
+const EXPORT_HELP =
+  'Storage ▸ New NFS volume ▸ “No NFS server yet?” has export commands for the current nodes.'
+
 /** Suggests a fix for a mount error. Returns null if there is no specific advice. */
 export function mountRemedy(error: string): string | null {
   const { outcome, isStale } = parseMountFailure(error) ?? {}
+  const isNfs = error.includes('mount :')
   if (isStale) return STALE_REMEDY
   if (outcome !== undefined && STALE_HANDLE.test(error)) return 'Run “exportfs -ra” on the file server.'
   if (outcome === 'not-writable')
-    return 'Select nocopy for the mount in the service’s settings, or add it in the stack file, as in “data:/data:nocopy”. If the service needs the image’s files in the volume, export the share with no_root_squash.'
+    return 'Select nocopy for the mount in the service’s settings, or add it in the stack file, as in “data:/data:nocopy”. If the image runs chown, also set the service’s user to the owner of the folder. Or export the share with no_root_squash, which also lets Docker copy the image’s files.'
   if (outcome === 'no-such-export')
-    return 'Check the path, and that the export allows this node. To create a missing folder on the share, test the share under Storage ▸ New volume, which offers to create the folder.'
-  return null
+    return `Check the path, and that the export allows this node. To create a missing folder, test the share under Storage ▸ New volume.${isNfs ? ` ${EXPORT_HELP}` : ''}`
+  return outcome === 'denied' && isNfs ? `Add this node to the export. ${EXPORT_HELP}` : null
 }
+
+const DENIED_CHOWN = /\b[fl]?ch(?:own|mod|grp)\b.*(?:operation not permitted|permission denied)/i
+
+/** Takes the last output of a crashed service that mounts a share. The result has no final period. */
+export const explainDeniedChown = (lines: readonly string[]): string | null =>
+  lines.some((line) => DENIED_CHOWN.test(line))
+    ? 'The log shows a denied chown or chmod, so the share probably squashes root. Set the service’s user to the owner of its files, or export the share with no_root_squash'
+    : null
 
 /** Null if the task error is not about a volume. */
 export function parseMountFailure(error: string): MountFailure | null {

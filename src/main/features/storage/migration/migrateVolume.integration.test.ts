@@ -188,6 +188,15 @@ it('previews a migration that omits `copy`, but refuses to run it', async () => 
   expect(fake.requests.filter(({ method }) => method !== 'GET')).toEqual([])
 })
 
+it('offers the way back only if a service has switched', async () => {
+  const undos: unknown[] = []
+  copy = { Status: 'exited', ExitCode: 1 }
+  await runMigration(migration, ({ undo }) => undo && undos.push(undo))
+  expect(undos).toEqual([])
+  await runMigration({ ...migration, copy: false, removeOld: true }, ({ undo }) => undo && undos.push(undo))
+  expect(undos).toMatchObject([{ volume: 'data-2', name: 'data', copy: false, removeOld: false }])
+})
+
 describe('a migration that stops services for its copy', () => {
   it('keeps the replica counts in the journal until the services run again', async () => {
     const app = { id: 's1', name: 'app', from: 2, to: 0 }

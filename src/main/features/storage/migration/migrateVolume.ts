@@ -2,7 +2,7 @@
 // 1. Create a new volume.
 // 2. Optionally copy the data.
 // 3. Switch the services to the new volume, one at a time.
-// 4. Optionally remove the old volume.
+// 4. Optionally unpin the services, and remove the old volume.
 import { AppError } from '../../../../shared/errors.ts'
 import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
@@ -33,6 +33,8 @@ import {
   removeVolume,
   type VolumeContainer,
 } from '../volumes/volumeApi.ts'
+import { withWayBack } from './failedSwitch.ts'
+import { describeKeptPin, unpinnedSpec, unpinStep } from './unpinMigrated.ts'
 
 /**
  * Plans the migration and returns its steps without running them. Throws AppError `data.atRisk`
@@ -46,6 +48,8 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   if (action.copy === undefined) throw copyNotChosenError(action, plan)
   await tools.preflight(await proposeMigration(plan, context), context)
   const movedServices: string[] = []
+  const unpinned: string[] = []
+  const unsaved = new Set<string>()
   const warnings = new Set<string>()
   const constrainedServices = [...plan.stops, ...plan.servicesToConstrain]
   // An NFS export squashes root unless the test shows otherwise.
@@ -69,6 +73,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
         (fileWarnings, hostWarnings) => {
           for (const warning of hostWarnings) warnings.add(warning.replace(/\.$/, ''))
           movedServices.push(service)
+          if (fileWarnings.length > 0) unsaved.add(id)
           for (const warning of fileWarnings)
             warnings.add(
               `The next deploy would move ${service} back to ${volume}: ${lowerFirst(warning).replace(/\.$/, '')}`,
@@ -85,12 +90,33 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
       ? []
       : [restartServicesStep(constrainedServices, tools.replicaJournal)]),
     ...plan.stops.map(checkMigratedServiceStep),
-    ...(action.removeOld
-      ? plan.usage.instances.map(({ node }) => removeOldVolumeStep(node, volume, tools))
-      : []),
+    ...plan.pins.removed.map((service) =>
+      unpinStep(
+        service,
+        volume,
+        (engine, signal) => {
+          // A file that still has the old volume needs its pin.
+          const request = { service: service.id, stackFile: stackFile && !unsaved.has(service.id) }
+          return tools.stackFile.prepareWrite({ engine, tools, signal }, request, unpinnedSpec)
+        },
+        (fileWarnings) => {
+          unpinned.push(service.name)
+          if (unsaved.has(service.id))
+            warnings.add(`Also remove the pin of ${service.name} from its stack file`)
+          for (const warning of fileWarnings)
+            warnings.add(
+              `The next deploy would pin ${service.name} again: ${lowerFirst(warning).replace(/\.$/, '')}`,
+            )
+        },
+      ),
+    ),
   ]
+  const removals = action.removeOld
+    ? plan.usage.instances.map(({ node }) => removeOldVolumeStep(node, volume, tools))
+    : []
   const total = plan.services.length
-  const withWarnings = (text: string): string => [text, ...warnings].join('. ')
+  const withWarnings = (text: string): string =>
+    [text, ...(unpinned.length > 0 ? [`Unpinned ${formatList(unpinned)}`] : []), ...warnings].join('. ')
   const summary = {
     done: () =>
       total === 0
@@ -111,7 +137,17 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   }
   return {
     target: { kind: 'volume', id: volume, name: volume },
-    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summary, each, stop) },
+    follow: {
+      kind: 'steps',
+      run: (each, stop) =>
+        withWayBack(
+          runSteps([...steps, ...removals], summary, each, stop),
+          { action, plan, reversibleSteps: steps.length },
+          each,
+          stop,
+        ),
+    },
+    advice: () => plan.pins.kept.flatMap((service) => describeKeptPin(service, state)),
     warnings: [],
     undo: null,
     action,

@@ -1,6 +1,5 @@
 // Plans a volume migration without changing anything. The plan lists the data to copy, the services to stop
 // and the services to switch to the new volume.
-import { z } from 'zod'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
@@ -24,6 +23,10 @@ import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { readServices, toSpecChange } from '../../services/index.ts'
+import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
+import { canUnpin } from '../../../../shared/swarm/unpin.ts'
+import { getPath, textOf } from '../../../../shared/util/json.ts'
+import { assertOwnFolder } from './checkOverlap.ts'
 
 export type MigrateAction = ActionOf<'volume.migrate'>
 
@@ -55,6 +58,8 @@ export interface MigrationPlan {
   readonly keepRunning: readonly string[]
   /** A database service that has its data in the volume and no user. */
   readonly rootDatabase: string | undefined
+  /** The pinned services whose last local data moves to a share. */
+  readonly pins: { readonly removed: readonly Service[]; readonly kept: readonly Service[] }
 }
 
 /**
@@ -112,6 +117,7 @@ export async function planMigration(
     tools,
     signal,
   )
+  if (copySources.length > 0 && action.allowOverlap !== true) assertOwnFolder(action.volume, target, state)
   const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const currentServices = raw.map((each) => ({
@@ -130,11 +136,16 @@ export async function planMigration(
   const stackNames = new Set(services.map(({ move }) => move.to.labels[STACK_LABEL]))
   const newVolume = stackNames.size === 1 ? (services[0]?.move.to ?? target) : target
   const gainsLocalData = !isShare && copySources.length > 0
+  const existing =
+    isShare || gainsLocalData ? null : await readVolumeUsage(engine, state, name, tools, signal)
+  const returnsTo = existing?.instances.map(({ node }) => node.id) ?? []
   const running = currentServices.flatMap(({ id, name, mode, data }) =>
     mode.kind === 'replicated' && mode.replicas > 0
-      ? [{ id, name, replicas: mode.replicas, gainsLocalData, data }]
+      ? [{ id, name, replicas: mode.replicas, gainsLocalData, returnsTo, data }]
       : [],
   )
+  if (running.some(({ data }) => localData(data).length === 0))
+    assertCanReturn(name, existing?.instances ?? [])
   const isStopping = copySources.length > 0 && action.stopFirst
   const servicesToStop = isStopping ? running : []
   const servicesToPin = isStopping
@@ -159,15 +170,42 @@ export async function planMigration(
     stops: servicesToStop,
     servicesToConstrain: servicesToPin,
     keepRunning,
+    pins: planPins(action, isShare ? ids.flatMap((id) => state.services.get(id) ?? []) : []),
     rootDatabase: services.find(
       ({ spec }) => databaseStorage(spec)?.mount?.source === action.volume && !hasUser(spec),
     )?.name,
   }
 }
 
-const nonRootContainer = z.object({ User: z.string().regex(/^(?!(?:0|root)?(?::|$))/) })
+function assertCanReturn(name: string, instances: readonly VolumeInstance[]): void {
+  if (instances.length === 0 || instances.some(({ node }) => node.availability === 'active')) return
+  const hostnames = formatList(instances.map(({ node }) => node.hostname))
+  throw new AppError('input.invalid', `${name} exists only on ${hostnames}, where no task can start.`, {
+    field: 'name',
+    hint: `Activate ${hostnames} first, or choose another name.`,
+  })
+}
+
+function planPins(
+  { volume, unpin = [] }: MigrateAction,
+  services: readonly Service[],
+): MigrationPlan['pins'] {
+  const pinned = services.filter((service) => canUnpin(service, volume))
+  const refused = unpin.find((name) => !pinned.some((each) => each.name === name))
+  if (refused !== undefined)
+    throw new AppError('input.invalid', `This migration cannot unpin ${refused}.`, {
+      field: 'unpin',
+      hint: 'List only replicated services that are pinned to a node, and whose last local data moves to a share.',
+    })
+  const { removed = [], kept = [] } = Object.groupBy(pinned, ({ name }) =>
+    unpin.includes(name) ? 'removed' : 'kept',
+  )
+  return { removed, kept }
+}
+
+export const isRootUser = (user: string): boolean => /^(?:0|root)?(?::|$)/.test(user)
 const hasUser = (spec: RawSpec): boolean =>
-  nonRootContainer.safeParse(spec.TaskTemplate.ContainerSpec).success
+  !isRootUser(textOf(getPath(spec.TaskTemplate.ContainerSpec, 'User')))
 
 /** Throws if the volume is in use on an unreachable node, because the service would end up with an empty volume. */
 function assertDataReachable(

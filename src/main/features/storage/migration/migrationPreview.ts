@@ -8,6 +8,9 @@ import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { planMigration, type MigrateAction, type MigrationPlan, proposeMigration } from './migrationPlan.ts'
 import { movedSpec } from './switchVolume.ts'
 import { getVolumeLocation } from '../volumes/volumeLocation.ts'
+import { describeChownRisks } from './chownRisk.ts'
+import { describeKeptPin, unpinnedSpec } from './unpinMigrated.ts'
+import { findUnpinRisk } from '../../../../shared/swarm/unpin.ts'
 
 /** Throws the same errors as `planMigration`. */
 export async function previewMigration(action: MigrateAction, context: ActionContext): Promise<PreviewBody> {
@@ -16,7 +19,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   const { volume, name } = action
   const plan = await planMigration(engine, state, action, tools, signal)
   await tools.preflight(await proposeMigration(plan, context), context)
-  const { usage, services, copies, stops, keepRunning } = plan
+  const { usage, services, copies, stops, keepRunning, pins } = plan
   const names = services.map((service) => service.name)
   const tasks = [...state.services.values()]
     .filter(({ id }) => services.some((service) => service.id === id))
@@ -34,6 +37,11 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
     title: `Migrate ${volume} to ${name}?`,
     intro: `${alreadyExists ? `${name} already exists and will not be changed` : creationText}. Services that use ${volume} will switch to ${name}.`,
     consequences: [
+      ...pins.removed.flatMap((each) => findUnpinRisk(each) ?? []).map((risk) => consequence('warn', risk)),
+      ...(await describeChownRisks(volume, plan, context)),
+      ...pins.kept
+        .flatMap((each) => describeKeptPin(each, state))
+        .map(({ text }) => consequence('idle', text)),
       ...(plan.isShare
         ? [
             consequence(
@@ -114,7 +122,10 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
   }
   const changes = services.map(({ id, spec, move }) => ({
     id,
-    specs: [spec, movedSpec(spec, move)] as const,
+    specs: [
+      spec,
+      movedSpec(pins.removed.some((each) => each.id === id) ? unpinnedSpec(spec) : spec, move),
+    ] as const,
   }))
   return withStackFiles(body, context, action.stackFile, changes, (stack) => [
     `The stack file for ${stack} still references ${volume}.`,

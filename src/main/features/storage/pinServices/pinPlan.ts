@@ -15,10 +15,11 @@ import { toAppError } from '../../../core/docker/toAppError.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readService, type RawService } from '../../../core/state/read/rawService.ts'
+import { readService, replicasOf, type RawService } from '../../../core/state/read/rawService.ts'
 import { constraintFor, locateData, nodeNames, readMountedTasks, toPlaceable } from '../../services/index.ts'
 import { conflictError } from '../moveService/planData.ts'
 import { constraintsWithoutPin, withConstraints } from '../temporaryConstraints.ts'
+import { canUnpin, findUnpinRisk } from '../../../../shared/swarm/unpin.ts'
 
 export type PinAction = ActionOf<'service.pin' | 'service.unpin'>
 type PinRequest = PinAction['pins'][number]
@@ -33,9 +34,13 @@ export interface PlannedPin {
   /** The IDs of the nodes with a copy of the data that the service will not use. */
   readonly otherCopies: readonly string[]
   readonly runningTasks: readonly string[]
-  /** Set if the service returns to data that may no longer exist. */
+  /** Set if the service returns to data that may no longer exist, or if it has a reason to stay pinned. */
   readonly warning?: string | undefined
 }
+
+/** Whether the service waits for its node, and so starts elsewhere without its pin. */
+export const isStranded = ({ node, raw }: PlannedPin): boolean =>
+  (node.state === 'down' || node.availability === 'drain') && replicasOf(raw.Spec) !== 0
 
 interface PinFailure {
   readonly name: string
@@ -128,6 +133,7 @@ async function planPin(
       specs: toSpecs(own.filter((each) => !namesNode(each))),
       moves: false,
       otherCopies: [],
+      warning: service && canUnpin(service) ? findUnpinRisk(service) : undefined,
     }
   }
 

@@ -3,7 +3,7 @@ import type { ActionContext, PreviewBody } from '../../../core/actions/defineAct
 import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { nodeNames, replicaCount, toSpecChange } from '../../services/index.ts'
 import { constraintsOf } from '../temporaryConstraints.ts'
-import { planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
+import { isStranded, planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
 
 export const checkPins = (pins: readonly PlannedPin[], context: ActionContext) =>
   context.tools.preflight({ services: pins.map(({ raw, specs }) => toSpecChange(raw, specs[1])) }, context)
@@ -43,6 +43,7 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
       : `${listNames(group)} will use the data on ${hostname}. The copy on ${others} stays where it is.`
   })
   const restarting = moving.filter(({ raw }) => replicaCount(raw.Spec) !== 0)
+  const stranded = isUnpin ? pins.filter(isStranded) : []
   const restarts = restarting.length > 0 ? `${listNames(restarting)} will restart.` : 'No tasks will restart.'
   return context.tools.stackFile.previewConstraints(
     context,
@@ -50,7 +51,10 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
     {
       subject,
       title: isUnpin ? `Unpin ${subject}?` : `${verb} ${subject} to ${place}?`,
-      intro: [...(isUnpin ? [] : placements), restarts].join(' '),
+      intro:
+        stranded.length > 0
+          ? `${listNames(stranded)} will start on another node.`
+          : [...(isUnpin ? [] : placements), restarts].join(' '),
       consequences: [
         ...failures.map(({ error }) =>
           consequence('warn', `${error.message} It will be skipped.`, error.hint),

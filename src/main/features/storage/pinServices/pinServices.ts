@@ -14,7 +14,7 @@ import type { RawService } from '../../../core/state/read/rawService.ts'
 import { readMountedTasks, updateServiceSpec } from '../../services/index.ts'
 import { conflictError } from '../moveService/planData.ts'
 import { constraintsOf } from '../temporaryConstraints.ts'
-import { MAX_PARALLEL_REQUESTS, planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
+import { isStranded, MAX_PARALLEL_REQUESTS, planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
 import { checkPins, toCommands } from './pinPreview.ts'
 
 export async function pinServices(action: PinAction, context: ActionContext): Promise<AcceptedAction> {
@@ -41,7 +41,7 @@ export async function pinServices(action: PinAction, context: ActionContext): Pr
       title: pin.name,
       async *run(signal, tools) {
         if (yield* verify(pin, read, tools, signal)) restarted.push(pin.name)
-        return { state: 'done', detail: `On ${pin.node.hostname}` }
+        return { state: 'done', detail: action.kind === 'service.pin' ? `On ${pin.node.hostname}` : verb }
       },
     })),
   ]
@@ -68,7 +68,9 @@ export async function pinServices(action: PinAction, context: ActionContext): Pr
     advice: () => files.advice,
     undo:
       action.kind === 'service.unpin'
-        ? { kind: 'service.pin', pins: action.pins, inPlace: true }
+        ? pins.some(isStranded)
+          ? null
+          : { kind: 'service.pin', pins: action.pins, inPlace: true }
         : undoable.length > 0
           ? { kind: 'service.unpin', pins: undoable }
           : null,

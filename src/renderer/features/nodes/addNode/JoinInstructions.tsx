@@ -21,6 +21,7 @@ import { GoneAddressWarning, OldAddressWarning } from './JoinAddressWarnings.tsx
 import { JoinCommand } from './JoinCommand.tsx'
 import dialog from '../../../ui/form/DialogForm.module.css'
 import classes from './AddNode.module.css'
+import { ExportReminder } from '../../storage/ExportReminder.tsx'
 
 interface JoinInstructionsProps {
   /** Null lists the commands of both roles. */
@@ -108,6 +109,7 @@ export function JoinInstructions({ role, allowedAddress, onBack, onClose, childr
     <div className={dialog.form}>
       {children}
       <PinOffer />
+      <ExportReminder />
       {error !== null && (
         <ErrorNotice error={error} title="The join token could not be read." onRetry={retry} />
       )}

@@ -17,7 +17,7 @@ import { SetupStepList } from '../run/SetupStepList.tsx'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
-import { ClusterPinOffer } from '../../dataPins/PinOffer.tsx'
+import { NewNodeNotices } from '../../dataPins/PinOffer.tsx'
 import { AdvancedPanel } from './AdvancedPanel.tsx'
 import { findUnknownKeys } from './hostKeys.ts'
 import { MachineStatusPanel } from './MachineStatusPanel.tsx'
@@ -131,7 +131,7 @@ export function CheckPage() {
               <RunLog operation={operation} />
             </>
           )}
-          {setup.kind === 'join' && <ClusterPinOffer connectionId={setup.connectionId ?? ''} />}
+          {setup.kind === 'join' && <NewNodeNotices connectionId={setup.connectionId ?? ''} />}
           <SwarmPreviewPanel />
           {!hasStarted && <StepsPanel />}
         </div>

@@ -1,0 +1,65 @@
+// Ends the pins of services whose last local data has moved to a share.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Advice } from '../../../../shared/state/operation.ts'
+import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
+import { namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import { toUnpinAction } from '../../../../shared/swarm/unpin.ts'
+import { retryRequest, watch, type Step } from '../../../core/actions/steps.ts'
+import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { summarizeSpec, updateServiceSpec } from '../../services/index.ts'
+import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
+import type { PrepareFileSave } from './switchVolume.ts'
+
+export function unpinnedSpec(spec: RawSpec): RawSpec {
+  const pins = ownConstraints(constraintsOf(spec)).filter(namesNode)
+  return withConstraints(
+    spec,
+    constraintsOf(spec).filter((each) => !pins.includes(each)),
+  )
+}
+
+/** Runs after the service has started on the share, so that a failed migration leaves it with its old data. */
+export const unpinStep = (
+  { id, name }: Pick<Service, 'id' | 'name'>,
+  oldVolume: string,
+  prepareSave: PrepareFileSave,
+  onDone: (fileWarnings: readonly string[]) => void,
+): Step => ({
+  title: `Unpin ${name}`,
+  async *run(tools, signal) {
+    const prepared = yield* retryRequest(tools, signal, async (engine, each) => ({
+      before: (await readService(engine, id, each)).Spec,
+      saveFile: await prepareSave(engine, each),
+    }))
+    if (prepared === null) return { state: 'stopped' }
+    const { before, saveFile } = prepared.value
+    if (summarizeSpec(before).volumes.includes(oldVolume))
+      return { state: 'superseded', detail: `${name} uses ${oldVolume} again, so it stays pinned` }
+    const updated = yield* retryRequest(tools, signal, (engine, each) =>
+      updateServiceSpec(engine, id, { apply: ({ Spec }) => unpinnedSpec(Spec) }, each),
+    )
+    if (updated === null) return { state: 'stopped' }
+    const file = await saveFile([before, unpinnedSpec(before)])
+    file.onEnd?.('converged', `Unpinned ${name}`)
+    onDone(file.warnings)
+    const result = yield* watch(tools, signal, watchServiceUpdate(id, false))
+    if (result === null) return { state: 'stopped' }
+    if (result.state === 'converged') return { state: 'done', detail: 'It can run on other nodes' }
+    if (result.state === 'superseded') return { state: 'superseded', detail: result.detail }
+    throw new AppError('engine.failed', `${name} is not running with the new volume. ${result.detail}.`)
+  },
+})
+
+export function describeKeptPin(service: Service, { nodes }: ClusterState): Advice[] {
+  const node = [...nodes.values()].find((each) => meetsConstraints(each, service.constraints))
+  if (node === undefined) return []
+  return [
+    {
+      text: `${service.name} stays pinned to ${node.hostname}, so it will not fail over.`,
+      offer: { label: 'Unpin', action: toUnpinAction([service], node) },
+    },
+  ]
+}

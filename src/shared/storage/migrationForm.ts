@@ -1,0 +1,95 @@
+// The defaults of the migration dialog, and the action that its values describe.
+import type { ActionInput } from '../actions/index.ts'
+import type { ShareProfile } from '../model/data/networkShare.ts'
+import type { Volume } from '../model/data/volume.ts'
+import type { Service } from '../model/swarm/service.ts'
+import { canUnpin, findUnpinRisk } from '../swarm/unpin.ts'
+import { shareOf } from './shareLocation.ts'
+import { passwordPlaceholder, shareOptions } from './shareOptions.ts'
+
+interface MigrationContext {
+  readonly volume: Volume
+  /** Null for the nodes' local disks. */
+  readonly profile: ShareProfile | null
+  readonly services: readonly Service[]
+  readonly image: string
+}
+
+/** Increments the name's numeric suffix: `data` becomes `data-2`, and `data-2` becomes `data-3`. */
+export function suggestVolumeName(name: string): string {
+  const [, stem = name, number] = /^(.*?)(?:-(\d+))?$/.exec(name) ?? []
+  return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
+}
+
+/** Normalizes the path. Returns null if it contains `.` or `..`, which could point outside the share. */
+function normalizeFolderPath(input: string): string | null {
+  const segments = input.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
+  return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')
+}
+
+/** Nodes that mount the same share have one location. */
+const listLocations = ({ on }: Volume): string[] => [
+  ...new Set(on.map(({ nodeId, driver, options }) => shareOf(driver, options) ?? nodeId)),
+]
+
+/** A volume that is already in the share keeps its folder, so that only its mount options change. */
+function suggestFolder({ volume, profile }: MigrationContext): string {
+  if (profile === null) return ''
+  const root = `${shareOf('local', shareOptions(profile.share))?.replace(/\/$/, '')}/`
+  const declared = volume.services.flatMap(({ options }) => shareOf('local', options) ?? [])
+  const [current = ''] = [...listLocations(volume), ...declared]
+  return `${current}/`.startsWith(root) ? current.slice(root.length) : volume.name
+}
+
+const listUnpinnable = ({ volume, profile, services }: MigrationContext): Service[] =>
+  profile === null ? [] : services.filter((service) => canUnpin(service, volume.name))
+
+export function suggestMigration(context: MigrationContext) {
+  const { volume, image } = context
+  return {
+    name: suggestVolumeName(volume.name),
+    folder: suggestFolder(context),
+    mayCreate: true,
+    allowOverlap: false,
+    copy: volume.on.length > 0,
+    copyFrom: volume.on[0]?.nodeId ?? null,
+    image,
+    stopFirst: true,
+    unpin: listUnpinnable(context).flatMap((each) => (findUnpinRisk(each) === undefined ? each.name : [])),
+    removeOld: false,
+  }
+}
+
+export function draftMigration(context: MigrationContext, values = suggestMigration(context)) {
+  const { volume, profile } = context
+  const { copyFrom, image, stopFirst, allowOverlap, removeOld } = values
+  const folder = profile === null ? '' : normalizeFolderPath(values.folder)
+  const share =
+    profile === null
+      ? {}
+      : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
+  const options = folder
+    ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
+    : share
+  const locations = listLocations(volume)
+  const isInPlace = locations.length === 1 && locations[0] === shareOf('local', options)
+  const copy = values.copy && !isInPlace
+  const needsSourceNode = copy && profile !== null && locations.length > 1
+  const unpinnable = listUnpinnable(context)
+  const unpin = values.unpin.filter((name) => unpinnable.some((each) => each.name === name))
+  const action = {
+    kind: 'volume.migrate',
+    volume: volume.name,
+    name: values.name.trim(),
+    options,
+    ...(profile !== null && { profile: profile.id }),
+    copy,
+    ...(needsSourceNode && copyFrom !== null && { copyFrom: [copyFrom] }),
+    ...(copy && { image, stopFirst }),
+    ...(Boolean(folder) && values.mayCreate && { image, createFolder: true }),
+    ...(allowOverlap && { allowOverlap }),
+    ...(unpin.length > 0 && { unpin }),
+    removeOld,
+  } satisfies ActionInput
+  return { action, folder, isInPlace, needsSourceNode, unpinnable }
+}
