@@ -206,3 +206,35 @@ test(
     await expect(logs.pane.getByRole('checkbox', { name: /^chatty/ })).toHaveCount(0)
   },
 )
+
+test(
+  'the history has long lines, NUL bytes and Cyrillic letters as they were written',
+  { tag: '@lab' },
+  async ({ cluster, docker }) => {
+    const script = String.raw`printf 'a\0b\n%016380dОшибка\n' 0; for i in $(seq 999); do echo ОШИБКА $i; echo Ошибка $i >&2; done; echo end; sleep 100000`
+    await docker(
+      'node1',
+      'service',
+      'create',
+      '-dq',
+      '--stop-grace-period=0s',
+      '--constraint=node.hostname==node1',
+      '--name=mixed',
+      chatty,
+      'sh',
+      '-c',
+      script,
+    )
+    const screen = await cluster.open('services/mixed/logs')
+    const logs = new Logs(screen.page)
+    await expect(logs.lines).toContainText('999', pullTimeout)
+    await logs.search.fill('ошибка')
+    await logs.pane.getByRole('button', { name: 'Search history' }).click()
+    await screen.page.getByRole('menuitem', { name: 'Everything' }).click()
+    await expect(logs.hits).toHaveText('1,999 lines')
+    await expect(logs.pane).not.toContainText('searched locally')
+    const [first, ...rest] = (await logs.download()).map(({ text }) => text).sort()
+    expect(first).toBe(`${'0'.repeat(16_380)}Ошибка`)
+    expect(rest.filter((text) => !/^ошибка \d+$/i.test(text))).toEqual([])
+  },
+)

@@ -3,29 +3,52 @@ import type { LogSearchQuery } from '../../../shared/contract/logs.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { LogItem } from '../../../shared/model/containers/logLine.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { renderTerminalLine } from '../../../shared/text/renderTerminalLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
-import { MAX_LINE_BYTES, toSortKey, type Line } from './lineReader.ts'
+import { LineReader, toSortKey, type Line } from './lineReader.ts'
 import { openLog } from './openLog.ts'
 import { describeReadFailure } from './readHistory.ts'
 import { findTarget, isReachable, nodeName, readLogContext } from './logContext.ts'
 import { parseSince } from './parseSince.ts'
+import { findNodeCli } from '../transfer/nodeCli.ts'
+import {
+  buildSearchScript,
+  escapePattern,
+  FAILURE_MARKER,
+  MAX_STDERR_BYTES,
+  NUL_SUBSTITUTE,
+  type SearchCriteria,
+} from './searchScript.ts'
 
-/** The maximum number of matches for all nodes combined. */
+/** These limits apply to all nodes combined. */
 const MAX_MATCHES = 10_000
+const MAX_MATCHED_CHARS = 64_000_000
 const MAX_CONCURRENT_NODES = 6
 const IDLE_TIMEOUT_MS = 60_000
-/** The script's exit code if the SSH user cannot run docker. */
-const NO_DOCKER_EXIT_CODE = 93
 
 export interface SearchedCluster {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
 }
 
-type SearchCriteria = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
+class Matches {
+  lines: Line[] = []
+  isCutShort = false
+  #chars = 0
+  readonly #pattern: RegExp
+
+  constructor({ holds, matchCase }: SearchCriteria) {
+    this.#pattern = new RegExp(holds.map(escapePattern).join('|'), matchCase ? '' : 'i')
+  }
+
+  addIfMatching(line: Line): void {
+    if (!this.#pattern.test(renderTerminalLine(line.text).text)) return
+    this.#chars += line.text.length
+    this.isCutShort ||= this.lines.length >= MAX_MATCHES || this.#chars > MAX_MATCHED_CHARS
+    if (!this.isCutShort) this.lines.push(line)
+  }
+}
 
 /**
  * Searches all nodes, then yields the matching lines in time order.
@@ -48,7 +71,7 @@ export async function* searchHistory(
   }
   const byNode = Map.groupBy(context.tasks, (task) => task.nodeId ?? '')
   const waiting = [...byNode]
-  const found: Line[] = []
+  const found = new Matches(criteria)
   const notes: string[] = []
   const fallbackNodes: string[] = []
   const worker = async (): Promise<void> => {
@@ -59,28 +82,27 @@ export async function* searchHistory(
         notes.push(`${name} is unreachable, so its logs are missing`)
         continue
       }
-      const hits = await searchNode(cluster, nodeId, tasks, criteria, signal)
-      if (hits !== null) for (const line of hits) found.push(line)
-      else {
-        fallbackNodes.push(name)
-        for (const task of tasks) {
-          const failure = await searchTask(engine, task, name, criteria, found, signal)
-          if (failure !== null && !notes.includes(failure)) notes.push(failure)
-        }
+      const failed = await searchNode(cluster, nodeId, tasks, criteria, found, signal)
+      if (found.isCutShort) return
+      if (failed.length > 0) fallbackNodes.push(name)
+      for (const task of failed) {
+        found.lines = found.lines.filter(({ taskId }) => taskId !== task.id)
+        const failure = await searchTask(engine, task, name, criteria, found, signal)
+        if (failure !== null && !notes.includes(failure)) notes.push(failure)
       }
     }
   }
   await Promise.all(Array.from({ length: MAX_CONCURRENT_NODES }, worker))
   for (const text of notes) yield note(text)
-  const all = found.map((line) => ({ line, stamp: toSortKey(line.at) }))
+  const all = found.lines.map((line) => ({ line, stamp: toSortKey(line.at) }))
   all.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))
-  for (let from = 0; from < Math.min(all.length, MAX_MATCHES); from += 500) {
-    const part = all.slice(from, Math.min(from + 500, MAX_MATCHES))
+  for (let from = 0; from < all.length; from += 500) {
+    const part = all.slice(from, from + 500)
     yield { kind: 'lines', lines: part.map(({ line }, index) => ({ seq: from + index, ...line })) }
   }
-  if (all.length >= MAX_MATCHES)
+  if (found.isCutShort)
     yield note(
-      `Showing only the first ${MAX_MATCHES.toLocaleString('en')} lines. Choose a shorter time range`,
+      `The search stopped after ${all.length.toLocaleString('en')} lines, so matches are missing. Choose a shorter time range`,
     )
   if (fallbackNodes.length > 0)
     yield note(
@@ -90,85 +112,61 @@ export async function* searchHistory(
   yield note(`${byNode.size} ${byNode.size === 1 ? 'node' : 'nodes'} searched in ${seconds} s`)
 }
 
-/** Returns null if the search cannot run in the node's shell. */
+/** Returns the tasks that could not be searched in the node's shell. */
 async function searchNode(
   { host }: SearchedCluster,
   nodeId: string,
   tasks: readonly Task[],
   criteria: SearchCriteria,
+  found: Matches,
   signal: AbortSignal,
-): Promise<Line[] | null> {
+): Promise<readonly Task[]> {
+  const failed = new Set<Task>()
   try {
-    const shell = await (await host(nodeId, signal)).shell(signal)
-    const lines: Line[] = []
+    const cli = await findNodeCli(await host(nodeId, signal), signal)
+    if (cli === null) return tasks
     const script = buildSearchScript(
       tasks.map(({ containerId }) => containerId ?? ''),
       criteria,
     )
-    for await (const line of splitLines(shell.bytes(script, { signal }))) {
-      const match = parseMatch(line, tasks)
-      if (match !== null) lines.push(match)
+    let section: { task: Task; source: Line['stream']; reader: LineReader; bytes: number } | undefined
+    for await (const payload of splitLines(cli.shell.bytes(script, { signal, asRoot: cli.asRoot }))) {
+      const start = payload.toString('latin1', 0, 20)
+      const [, index, source] = /^#(\d+) (\w+)\n/.exec(start) ?? []
+      const task = tasks[Number(index)]
+      if (task !== undefined) {
+        const reader = new LineReader({ taskId: task.id, serviceId: task.serviceId, nodeId })
+        section = { task, source: source === 'stderr' ? source : 'stdout', reader, bytes: 0 }
+      } else if (section !== undefined) {
+        section.bytes += payload.length
+        const isTruncated = section.source === 'stderr' && section.bytes >= MAX_STDERR_BYTES
+        if (isTruncated || start.startsWith(FAILURE_MARKER)) failed.add(section.task)
+        for (let at = payload.indexOf(NUL_SUBSTITUTE); at >= 0; at = payload.indexOf(NUL_SUBSTITUTE, at))
+          payload[at] = 0
+        for (const line of section.reader.push({ source: section.source, payload })) found.addIfMatching(line)
+        if (found.isCutShort) break
+      }
     }
-    return lines
+    return [...failed]
   } catch (error) {
     signal.throwIfAborted()
-    if (error instanceof AppError) return null
+    if (error instanceof AppError) return tasks
     throw error
   }
 }
 
-/**
- * Builds the search script. It searches both output streams, because `docker logs` keeps stdout and stderr
- * separate. Each match starts with the container's index and the stream:
- * `0 o 2026-01-31T10:00:00.123456789Z text`
- */
-export function buildSearchScript(
-  containers: readonly string[],
-  { holds, matchCase, since }: SearchCriteria,
-): string {
-  const terms = holds.map((each) => `-e ${shellQuote(each)}`).join(' ')
-  // Color codes are stripped because they can appear in the middle of a search term.
-  const grep =
-    holds.length === 0
-      ? 'cat'
-      : `sed "s/$(printf '\\033')\\[[0-9;]*m//g" | grep -F ${matchCase ? '' : '-i '}${terms}`
-  const logs = `docker logs --timestamps ${since === null ? '' : `--since ${since} `}"$2"`
-  return [
-    `docker ps -q >/dev/null 2>&1 || exit ${NO_DOCKER_EXIT_CODE}`,
-    `hits() { ${grep} | sed "s/^/$1 /"; }`,
-    `search() { { { ${logs} 2>&3 | hits "$1 o" >&4; } 3>&1 | hits "$1 e" >&4; } 4>&1; }`,
-    `{ ${containers.map((id, index) => `search ${index} ${shellQuote(id)}`).join('; ')}; } | head -n ${MAX_MATCHES}`,
-  ].join('\n')
-}
-
-async function* splitLines(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
+/** Each line keeps its line break. */
+async function* splitLines(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void, undefined> {
   let partial: Buffer[] = []
   for await (const piece of pieces) {
     const bytes = Buffer.from(piece)
     let from = 0
     for (let end = bytes.indexOf(0x0a); end >= 0; end = bytes.indexOf(0x0a, from)) {
-      yield Buffer.concat([...partial, bytes.subarray(from, end)]).toString('utf8')
+      yield Buffer.concat([...partial, bytes.subarray(from, end + 1)])
       partial = []
       from = end + 1
     }
     if (from < bytes.length) partial.push(bytes.subarray(from))
-  }
-  if (partial.length > 0) yield Buffer.concat(partial).toString('utf8')
-}
-
-/** Parses one line of the script's output. Returns null for Docker CLI messages, which have no timestamp. */
-function parseMatch(line: string, tasks: readonly Task[]): Line | null {
-  const [, number = '', stream, at = '', text = ''] = /^(\d+) ([oe]) (\d{4}-\S+Z) ?([^]*)$/.exec(line) ?? []
-  const task = tasks[Number(number)]
-  if (stream === undefined || task === undefined) return null
-  return {
-    at,
-    stream: stream === 'e' ? 'stderr' : 'stdout',
-    taskId: task.id,
-    serviceId: task.serviceId,
-    nodeId: task.nodeId ?? '',
-    text: text.slice(0, MAX_LINE_BYTES),
-    cut: text.length > MAX_LINE_BYTES,
   }
 }
 
@@ -180,12 +178,10 @@ async function searchTask(
   engine: Engine,
   task: Task,
   node: string,
-  { holds, matchCase, since }: SearchCriteria,
-  found: Line[],
+  { since }: SearchCriteria,
+  found: Matches,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const normalize = (text: string): string => (matchCase ? text : text.toLowerCase())
-  const terms = holds.map(normalize)
   try {
     const request = {
       kind: 'task',
@@ -196,11 +192,8 @@ async function searchTask(
       silence: IDLE_TIMEOUT_MS,
     } as const
     for await (const batch of (await openLog(engine, request, signal)).batches) {
-      for (const line of batch) {
-        if (found.length >= MAX_MATCHES) return null
-        const text = normalize(renderTerminalLine(line.text).text)
-        if (terms.length === 0 || terms.some((word) => text.includes(word))) found.push(line)
-      }
+      for (const line of batch) found.addIfMatching(line)
+      if (found.isCutShort) break
     }
     return null
   } catch (error) {

@@ -126,7 +126,7 @@ export function LogsPane({ target }: LogsPaneProps) {
           <ErrorNotice title="The log stream failed." error={stream.error} onRetry={stream.retry} />
         </div>
       )}
-      {(isEmpty || target.kind === 'task') && stream.notes.length > 0 && (
+      {(isEmpty || query.isHistorySearch || target.kind === 'task') && stream.notes.length > 0 && (
         <div className={classes.strip} role="status">
           {stream.notes.join('. ')}
         </div>

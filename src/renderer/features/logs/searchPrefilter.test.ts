@@ -15,8 +15,6 @@ it.each([
   expect(getRequiredLiterals({ text, isRegex: true, matchCase: true })).toEqual(texts)
 })
 
-it('omits non-ASCII characters from a case-insensitive search', () => {
-  expect(getRequiredLiterals({ text: 'Zähler läuft', isRegex: false, matchCase: false })).toEqual(['hler l'])
-  expect(getRequiredLiterals({ text: 'Zähler', isRegex: false, matchCase: true })).toEqual(['Zähler'])
-  expect(getRequiredLiterals({ text: 'é', isRegex: false, matchCase: false })).toEqual([])
+it('keeps letters outside ASCII in a case-insensitive search', () => {
+  expect(getRequiredLiterals({ text: 'ошибка', isRegex: false, matchCase: false })).toEqual(['ошибка'])
 })

@@ -1,4 +1,4 @@
-// Extracts the literal strings that a search requires, so that nodes can prefilter their logs with `grep -F`.
+// Extracts the literal strings that a search requires, so that nodes can prefilter their logs.
 import { RegExpParser, type AST } from '@eslint-community/regexpp'
 import type { LogSearch } from './searchHits.ts'
 
@@ -9,36 +9,23 @@ const MAX_LITERALS = 20
  * Returns strings for prefiltering the log. Every matching line contains at least one of them:
  * `timeout|refused` gives `timeout` and `refused`. Returns an empty array if the pattern has no such strings.
  */
-export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): readonly string[] {
-  if (!isRegex) return usableOrNull([toSearchableLiteral(text, matchCase)]) ?? []
+export function getRequiredLiterals({ text, isRegex }: LogSearch): readonly string[] {
+  if (!isRegex) return usableOrNull([text]) ?? []
   const pattern = new RegExpParser().parsePattern(text, 0, text.length)
-  const texts = fromAlternatives(pattern.alternatives, matchCase)
+  const texts = fromAlternatives(pattern.alternatives)
   return texts === null || texts.length > MAX_LITERALS ? [] : [...new Set(texts)]
 }
 
-/**
- * On the nodes, case-insensitive grep works only for ASCII. A case-insensitive search therefore uses the
- * longest ASCII-only part of the search text.
- */
-function toSearchableLiteral(text: string, matchCase: boolean): string {
-  if (matchCase) return text
-  const parts = text.split(/[^\x20-\x7e]+/)
-  return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), '')
-}
-
-function fromAlternatives(
-  alternatives: readonly AST.Alternative[],
-  matchCase: boolean,
-): readonly string[] | null {
-  const all = alternatives.map((each) => fromAlternative(each, matchCase))
+function fromAlternatives(alternatives: readonly AST.Alternative[]): readonly string[] | null {
+  const all = alternatives.map((each) => fromAlternative(each))
   return all.includes(null) ? null : all.flatMap((each) => each ?? [])
 }
 
-function fromAlternative({ elements }: AST.Alternative, matchCase: boolean): readonly string[] | null {
+function fromAlternative({ elements }: AST.Alternative): readonly string[] | null {
   const choices: (readonly string[] | null)[] = []
   let run = ''
   const endRun = () => {
-    choices.push([toSearchableLiteral(run, matchCase)])
+    choices.push([run])
     run = ''
   }
   for (const element of elements) {
@@ -46,19 +33,18 @@ function fromAlternative({ elements }: AST.Alternative, matchCase: boolean): rea
     // Assertions such as `\b` match no characters, so they do not interrupt a literal.
     else if (element.type !== 'Assertion') {
       endRun()
-      choices.push(fromElement(element, matchCase))
+      choices.push(fromElement(element))
     }
   }
   endRun()
   return choices.reduce(pickMoreSelective, null)
 }
 
-function fromElement(element: AST.Element, matchCase: boolean): readonly string[] | null {
+function fromElement(element: AST.Element): readonly string[] | null {
   if (element.type === 'Group' || element.type === 'CapturingGroup')
-    return fromAlternatives(element.alternatives, matchCase)
-  if (element.type === 'Quantifier' && element.min > 0) return fromElement(element.element, matchCase)
-  if (element.type === 'Character')
-    return [toSearchableLiteral(String.fromCodePoint(element.value), matchCase)]
+    return fromAlternatives(element.alternatives)
+  if (element.type === 'Quantifier' && element.min > 0) return fromElement(element.element)
+  if (element.type === 'Character') return [String.fromCodePoint(element.value)]
   return null
 }
 
