@@ -1,13 +1,17 @@
-// Follows docs/getting-started.md on three new servers, and counts the clicks.
+// Follows docs/getting-started.md on three new servers, and counts the clicks. Then recovers from a lost node.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { pinnedImage } from '../../src/shared/imageTags.ts'
+import { expectSettled } from '../../src/testing/settled/expectSettled.ts'
 import { expect, test } from '../fixtures/machines.ts'
+import { connectToWindow } from '../fixtures/settled.ts'
 import type { FreshLab } from '../lab/freshLab.ts'
+import { ActionDialog } from '../pages/actionDialog.ts'
 import { setUpBackups } from '../pages/backups.ts'
 import { Screen } from '../pages/cluster.ts'
 import { countClicks } from '../pages/countClicks.ts'
 import { waitUntilLoaded } from '../pages/demoRoutes.ts'
+import { NodeScreen } from '../pages/nodeScreen.ts'
 import { SetupPages } from '../pages/setupPages.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
@@ -16,6 +20,7 @@ const NODES = ['node1', 'node2', 'node3']
 const ALERT_DELAY_MS = 15_000
 /** The footer and the cards do not name the problem. The spec ends by checking its row on Overview. */
 const NO_IPVS_PATTERN = /ip_vs|^(1 )?problem$/i
+const SLOW = { timeout: 300_000 }
 const REGISTRY = 'registry.lab:5000'
 
 /** The servers cannot reach Docker Hub, so their registry mirrors it with substitutes for the guide's images. */
@@ -38,10 +43,10 @@ async function mirrorDockerHub(machines: FreshLab): Promise<void> {
 test.use({ hosts: { hosts: 3, system: 'server' } })
 
 test(
-  'the guide takes at most 18 clicks, and ends without a warning',
+  'the guide takes at most 18 clicks, ends without a warning, and its stack survives its storage node',
   { tag: '@lab' },
   async ({ machines, swarmdeck, cli }, info) => {
-    test.setTimeout(1_200_000)
+    test.setTimeout(1_800_000)
     await mirrorDockerHub(machines)
     const folder = join(swarmdeck.home, 'backups')
     mkdirSync(folder)
@@ -87,6 +92,13 @@ test(
       )
     })
 
+    const findDatabaseNode = (manager: 'node1' | 'node2') =>
+      cli(manager, 'service', 'ps', 'shop_db', '--filter', 'desired-state=running', '--format', '{{.Node}}')
+    const query = (node: string, sql: string) =>
+      machines.exec(node, 'sh', '-c', `docker exec $(docker ps -qf name=shop_db) psql -U app -Atc '${sql}'`)
+    const storageNode = await findDatabaseNode('node1')
+    await query(storageNode, 'create table orders as select generate_series(1, 900)')
+
     const beforeBackups = await clicks()
     await test.step('back it up', () =>
       setUpBackups(screen, { folder, passphrase: 'correct horse battery staple' }))
@@ -121,5 +133,36 @@ test(
     await expect(screen.main.getByRole('heading', { level: 1 })).toHaveText(/^(No problems|1 problem)$/)
     const problems = screen.main.getByRole('list', { name: 'Current problems' }).getByRole('listitem')
     await expect(problems.filter({ hasNotText: NO_IPVS_PATTERN })).toHaveCount(0)
+    const target = await connectToWindow(page, machines)
+    const except = (['problem', 'alert'] as const).map((check) => ({ check, text: NO_IPVS_PATTERN }))
+    await expectSettled(target, { except })
+
+    const dialog = new ActionDialog(page)
+    const survivor = storageNode === 'node1' ? 'node2' : 'node1'
+    await test.step('lose the storage node, and recover', async () => {
+      await machines.lab('kill', storageNode)
+      await problems.getByRole('button', { name: 'Recover…' }).click(SLOW)
+      await dialog.button('Restore everything…').click()
+      await dialog.button('Restore').click(SLOW)
+      await expect(dialog.root).toBeHidden(SLOW)
+      await screen.operations.expectDone('Restoring everything', SLOW.timeout)
+      await screen.goTo(`nodes/${storageNode}`)
+      await new NodeScreen(screen, storageNode).choose('Remove…')
+      await dialog.typedName.fill(storageNode, SLOW)
+      await dialog.confirm(`Remove ${storageNode}`)
+      await screen.operations.expectDone(`Removing ${storageNode}`, SLOW.timeout)
+    })
+
+    await test.step('redeploy', async () => {
+      const stack = new StackScreen(screen)
+      await screen.goTo('stacks/shop')
+      await screen.main.getByRole('link', { name: 'Redeploy' }).click()
+      await expect(stack.summary).toBeVisible(SLOW)
+      await expectNoWarning('the plan after the recovery')
+      await screen.main.getByRole('button', { name: /^Deploy/ }).click()
+      await expect(stack.outcome).toHaveAttribute('data-state', 'converged', SLOW)
+    })
+    expect(await query(await findDatabaseNode(survivor), 'select count(*) from orders')).toContain('900')
+    await expectSettled(target, { except, staleAdvice: /restore the backup/i, timeoutMs: 120_000 })
   },
 )

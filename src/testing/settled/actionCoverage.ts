@@ -71,7 +71,6 @@ const SCENARIOS = {
     'swarm.rotateCa',
     'swarm.autolock',
     'swarm.unlock',
-    'swarm.forceNew',
   ],
 } as const satisfies Record<string, readonly ActionKind[]>
 
@@ -89,6 +88,7 @@ interface Exceptions {
     | `compose.${'up' | 'down'}`
     | `swarm.${'init' | 'join' | 'leave' | 'removeMachines'}`
   needsAComposeProjectOnANode: 'compose.restore'
+  leavesLostManagersToRecover: 'swarm.forceNew'
   checkedInGettingStartedSpec: 'swarm.addMachines'
   needsPackageUpdatesOrANewAddress: 'node.update' | 'swarm.renewAddress'
 }
@@ -97,4 +97,4 @@ export type Scenario = keyof typeof SCENARIOS
 type Unlisted = Exclude<ActionKind, (typeof SCENARIOS)[Scenario][number] | Exceptions[keyof Exceptions]>
 
 export const listKindsOf = (scenario: Scenario): readonly ActionKind[] =>
-  (SCENARIOS satisfies Record<Scenario | Unlisted, unknown>)[scenario]
+  (SCENARIOS satisfies Record<Unlisted, unknown>)[scenario]

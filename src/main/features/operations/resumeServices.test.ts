@@ -131,7 +131,9 @@ describe('a stopped service', () => {
     ])
     run.mockReset()
     expect(await checksAfter(20)).toMatchObject([{ state: 'ok' }])
-    expect(run.mock.calls).toMatchObject([['c1', { kind: 'service.scale', replicas: 3, from: 0 }, {}]])
+    expect(run.mock.calls).toMatchObject([
+      ['c1', { kind: 'service.scale', replicas: 3, from: 0, stackFile: false }, {}],
+    ])
   })
 
   it.each([
