@@ -131,7 +131,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   // another failed login.
   const repeatingTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
-    nodeHost: (nodeId, signal) => nodeConnections.hostUnlessRefused(connection.id, nodeId, signal),
+    nodeHost: (nodeId, signal) => nodeConnections.host(connection.id, nodeId, signal),
   })
   const previewTools: GetTools = (connection, caller) => ({
     ...repeatingTools(connection, caller),

@@ -156,7 +156,7 @@ describe('the read handlers', () => {
       follow: false,
       tail: 10,
     } as const
-    const noHost = { hostUnlessRefused: () => Promise.reject(new Error('unused')) }
+    const noHost = { host: () => Promise.reject(new Error('unused')) }
     const log = logsHandlers(clusters, noHost).read(query, context())[Symbol.asyncIterator]()
     await expect(log.next()).rejects.toMatchObject({ code: 'connection.notFound' })
     await expect(

@@ -49,7 +49,6 @@ export function fakeNodeConnections(
   return {
     remembered,
     host: (_, nodeId) => getHost(nodeId),
-    hostUnlessRefused: (_, nodeId) => getHost(nodeId),
     connectedHost,
     pinConnectedHost: () => connectedHost,
     watch: async function* () {

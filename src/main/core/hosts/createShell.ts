@@ -120,6 +120,7 @@ async function startSession(
   sudo: SudoPassword,
 ): Promise<Session> {
   const { signal, asRoot = false, input = null, longRunning = false } = options
+  if (asRoot) sudo.refusal.throwIfRecent()
   const command = buildShellCommand(script, {
     asRoot,
     input,
@@ -151,7 +152,10 @@ async function startSession(
     outcome,
     assertStarted: () => {
       sudo.isRequired ||= stdout.preamble().includes(PASSWORD_REQUIRED_MARKER)
-      if (stdout.hasStarted()) return
+      if (stdout.hasStarted()) {
+        sudo.hasWorked ||= asRoot
+        return
+      }
       const error = createNotStartedError(userAtHost, asRoot, stdout, stderr)
       sudo.recordFailure(error)
       throw error

@@ -30,6 +30,7 @@ const engineInfoSchema = z.object({ Name: z.string(), KernelVersion: z.string() 
  */
 export class EngineHost implements Host {
   readonly address: string
+  readonly forgetSudoRefusal: () => void
   readonly #shell: Shell | AppError
   readonly #engine: CachedEngine
   readonly #env: TransportDeps['env']
@@ -49,11 +50,13 @@ export class EngineHost implements Host {
     this.#engine = new CachedEngine((signal) =>
       openEngineTransport(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
     )
+    const sudo = new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), rejectedPasswords)
+    this.forgetSudoRefusal = () => sudo.refusal.forget()
     if (endpoint.kind === 'local' && deps.platform !== 'win32')
       this.#shell = createShell(
         hostname(),
         (command, signal) => startLocalCommand(command, signal, deps.env),
-        new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), rejectedPasswords),
+        sudo,
       )
     else
       this.#shell = new AppError(

@@ -142,6 +142,8 @@ export interface Host {
   onLoginStep?(listener: Attempt['onStep']): () => void
   /** Ends the pause after failed SSH connections. Call it only at the user's request. */
   retryNow?(): void
+  /** Lets the next script try sudo again after a refusal. Call it only at the user's request. */
+  forgetSudoRefusal?(): void
   /** Makes the next host with these credentials log in again, for example after a group change. */
   forgetLogin?(): void
   /**

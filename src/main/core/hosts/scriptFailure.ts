@@ -1,7 +1,7 @@
 // Builds the errors for scripts that failed or could not start.
 import { AppError } from '../../../shared/errors.ts'
 import type { ScriptOutput } from './skipShellStartupOutput.ts'
-import { classifySudoError } from './sudoPassword.ts'
+import { classifySudoError, findSudoReason, REQUIRETTY_HINT, requiresTty } from './sudoPassword.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
 import { findWrongUserError } from '../ssh/wrongUser.ts'
 
@@ -22,8 +22,9 @@ export function createNotStartedError(
       'host.rootNeeded',
       sudo === 'refused'
         ? `${userAtHost} cannot run commands as root: sudo rejected the password.`
-        : `${userAtHost} cannot run commands as root: ${errorOutput === '' ? 'sudo gave no reason' : firstLine(errorOutput)}.`,
+        : `${userAtHost} cannot run commands as root: ${errorOutput === '' ? 'sudo gave no reason' : findSudoReason(errorOutput)}.`,
       {
+        ...(requiresTty(errorOutput) && { hint: REQUIRETTY_HINT }),
         details: { login: userAtHost, said: errorOutput, ...(sudo === null ? {} : { sudo }) },
       },
     )
@@ -53,5 +54,3 @@ export const createCommandFailedError = (
     },
   )
 }
-
-const firstLine = (text: string): string => (text.split('\n')[0] ?? '').trim().replace(/\.$/, '')

@@ -68,7 +68,7 @@ const sudoWithPassword = [
   `{ echo ${PASSWORD_REQUIRED_MARKER}; (unset p; IFS= read -r p;`,
   '{ printf "%s\\n" "$p"; sleep 15 </dev/null 2>/dev/null & } |',
   '{ /bin/sh -c "echo \\$\\$; exec sudo -k -S -p \\"\\" /bin/sh -c :" 2>&1; c=$?; echo; echo "=$c"; } 2>/dev/null |',
-  '{ read -r k; while IFS= read -r l; do case $l in =0) exit 0;; =*) exit 1;; *again*) kill -s KILL $k;; esac; printf "%s\\n" "$l" >&2; done; exit 1; }',
+  '{ read -r k; while IFS= read -r l; do case $l in =0) exit 0;; =*) exit 1;; *resolve?host*) ;; *again*) kill -s KILL $k;; esac; printf "%s\\n" "$l" >&2; done; exit 1; }',
   ') || exit 1; exec sudo -k -S -p "" /bin/sh -c "$s" sh "$@" $$; }; ',
 ].join(' ')
 

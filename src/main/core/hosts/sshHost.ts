@@ -22,6 +22,7 @@ const IDLE_TIMEOUT_MS = 15 * 60_000
 
 export class SshHost implements Host {
   readonly address: string
+  readonly forgetSudoRefusal: () => void
   readonly overSsh = true
   usesKey: boolean
   readonly #connection: LazyResource<SshHostConnection>
@@ -84,10 +85,12 @@ export class SshHost implements Host {
       (connection) => connection.close(),
     )
     const login = hopName(endpoint)
+    const sudo = new SudoPassword(sudoPasswordOf(endpoint, secrets), login, options.rejectedPasswords)
+    this.forgetSudoRefusal = () => sudo.refusal.forget()
     this.#shell = createShell(
       login,
       async (command, signal, longRunning) => (await this.#get(signal)).start(command, signal, longRunning),
-      new SudoPassword(sudoPasswordOf(endpoint, secrets), login, options.rejectedPasswords),
+      sudo,
     )
   }
 

@@ -3,10 +3,10 @@
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import type { Shell } from './host.ts'
+import type { Host, Shell } from './host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { sshTo } from '../../../testing/lab/labMachines.ts'
 import { openHost } from './openHost.ts'
@@ -15,12 +15,14 @@ import { classifySudoError, SudoPassword, sudoPasswordOf, RejectedPasswords } fr
 const never = new AbortController().signal
 const asRoot = { signal: never, asRoot: true }
 let folder = ''
+let host: Host
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-sudo-'))
   writeExecutable('id', 'echo 1000')
   writeExecutable(
     'sudo',
     `{ printf '%s\\n' "$*"; env; } >>${folder}/seen
+echo 'sudo: unable to resolve host node1: Try again' >&2
 lecture='We trust you have received the usual lecture.'
 while :; do case $1 in -n) n=1; shift;; -k|-S) shift;; -p) shift 2;; *) break;; esac; done
 [ -e ${folder}/free ] && exec "$@"
@@ -57,7 +59,8 @@ function shellWith(password: string, sudo: string | null): Promise<Shell> {
     ...localDeps(folder),
     env: { PATH: `${folder}:${process.env['PATH'] ?? ''}`, p: 'exported' },
   }
-  return openHost(deps)({ kind: 'local', socket: join(folder, 'no.sock') }, { hops: [], sudo }).shell(never)
+  host = openHost(deps)({ kind: 'local', socket: join(folder, 'no.sock') }, { hops: [], sudo })
+  return host.shell(never)
 }
 
 describe('a script that needs root', () => {
@@ -100,6 +103,7 @@ describe('a script that needs root', () => {
       })
     expect(readAttempts()).toEqual(['hunter3'])
     await expect(shell.run(':', asRoot)).rejects.toMatchObject({ details: { sudo: 'refused' } })
+    host.forgetSudoRefusal?.()
     // Enable passwordless sudo.
     writeFileSync(join(folder, 'free'), '')
     expect(await shell.run('echo done', asRoot)).toMatchObject({ stdout: 'done\n' })
@@ -111,6 +115,25 @@ describe('a script that needs root', () => {
       message: expect.stringContaining('sudo: a password is required'),
       details: { sudo: 'missing' },
     })
+  })
+  it.each([
+    { hasWorked: false, minutes: 24 * 60 },
+    { hasWorked: true, minutes: 15 },
+  ])('does not repeat a refused sudo for $minutes minutes', async ({ hasWorked, minutes }) => {
+    const clock = vi.spyOn(Date, 'now').mockReturnValue(0)
+    onTestFinished(() => clock.mockRestore())
+    const shell = await shellWith('hunter2', null)
+    const free = join(folder, 'free')
+    writeFileSync(free, '')
+    if (hasWorked) await shell.run(':', asRoot)
+    rmSync(free)
+    await expect(shell.run(':', asRoot)).rejects.toThrow('password is required')
+    writeFileSync(free, '')
+    clock.mockReturnValue(minutes * 60_000 - 1)
+    await expect(shell.run(':', asRoot)).rejects.toThrow('password is required')
+    await shell.runOrThrow(':', { signal: never })
+    clock.mockReturnValue(minutes * 60_000)
+    await shell.runOrThrow(':', asRoot)
   })
   it('does not expose the password in arguments, the environment or output', async () => {
     const shell = await shellWith('hunter2', 'hunter2')

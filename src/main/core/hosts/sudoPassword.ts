@@ -4,11 +4,14 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
+import { RecentRefusal } from './recentRefusal.ts'
 
 /** How long to wait before trying the password again after sudo fails. */
 const COOLDOWN_MS = 60_000
 /** Wait longer after a wrong password: pam_faillock locks an account after three failures in 15 minutes. */
 const WRONG_PASSWORD_COOLDOWN_MS = 10 * 60_000
+/** If sudo has never worked, the login is probably meant to have no root access. */
+const NEVER_WORKED_DELAY_MS = 24 * 60 * 60_000
 
 /** Returns the sudo password, falling back to the SSH password. Null if unknown or not a single line. */
 export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecrets): string | null {
@@ -23,9 +26,18 @@ export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecre
  * Also matches the messages of sudo-rs (Ubuntu 25.10).
  */
 export function classifySudoError(output: string): 'missing' | 'refused' | null {
-  if (/incorrect (password|authentication)|try again/i.test(output)) return 'refused'
+  if (/incorrect (password|authentication)|(?<!resolve host.*)try again/i.test(output)) return 'refused'
   return /password is required|authentication is required/i.test(output) ? 'missing' : null
 }
+
+/** Returns the reason for a refusal. Warnings, such as "unable to resolve host", come before it. */
+export const findSudoReason = (output: string): string =>
+  (output.split('\n').findLast((line) => line.trim() !== '' && !line.startsWith('This incident')) ?? '')
+    .trim()
+    .replace(/\.$/, '')
+
+export const REQUIRETTY_HINT = 'Run visudo on the server, and remove “Defaults requiretty”.'
+export const requiresTty = (output: string): boolean => output.includes('must have a tty')
 
 interface Rejection {
   readonly error: AppError
@@ -61,6 +73,8 @@ export class RejectedPasswords {
 export class SudoPassword {
   /** Once set, scripts skip `sudo -n`, because sudo logs each failure at alert priority. */
   isRequired = false
+  hasWorked = false
+  readonly refusal = new RecentRefusal()
   readonly #password: string | null
   readonly #userAtHost: string
   readonly #rejectedPasswords: RejectedPasswords
@@ -107,7 +121,9 @@ export class SudoPassword {
    * earlier, because it may have been changed on the server.
    */
   recordFailure(error: unknown): void {
-    if (this.#password === null || !needsRoot(error) || this.#getCooldownError() !== null) return
+    if (!needsRoot(error)) return
+    this.refusal.record(this.#getCooldownError() ?? error, this.hasWorked ? undefined : NEVER_WORKED_DELAY_MS)
+    if (this.#password === null || this.#getCooldownError() !== null) return
     this.#isVerified = false
     const isWrong = error.details?.['sudo'] === 'refused'
     this.#rejection = {

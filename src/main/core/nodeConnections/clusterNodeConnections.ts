@@ -22,7 +22,7 @@ import { NodeConnection } from './nodeConnection.ts'
 import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
 import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
-import { isFailedLogin, isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
+import { isFailedLogin } from '../jobs/retryPolicy.ts'
 import { FailoverSearch } from './failoverSearch.ts'
 
 export interface ClusterNodeConnectionsDeps {
@@ -41,19 +41,10 @@ export interface ClusterNodeConnectionsDeps {
 
 const MAX_CONCURRENT_NODES = 12
 const BACKGROUND_TEST_TIMEOUT_MS = 60_000
-/**
- * A booting server can drop an SSH connection during login, which looks like an authentication failure. The
- * credentials were not actually rejected, so they may be tried again after this delay.
- */
-const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 /** Without this delay, background work uses up the node's `ConnectionBudget`, and the user has to wait. */
 const UNKNOWN_KEY_RETRY_MS = 20_000
 
 type FailedState = Extract<NodeConnectionState, { state: 'failed' }>
-
-const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
-  isFailedLogin(error) &&
-  !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)
 
 export class ClusterNodeConnections {
   readonly failover: FailoverSearch
@@ -89,7 +80,7 @@ export class ClusterNodeConnections {
       openHost: deps.openHost,
       savedNodeId: () => this.savedNodeId(),
       getState: (nodeId) => this.#nodes.get(nodeId)?.state,
-      hostUnlessRefused: (nodeId, signal) => this.hostUnlessRefused(nodeId, signal),
+      host: (nodeId, signal) => this.host(nodeId, signal),
       route: (nodeId, signal) => this.route(nodeId, signal),
     })
   }
@@ -139,7 +130,10 @@ export class ClusterNodeConnections {
   async host(node: string, signal: AbortSignal): Promise<Host> {
     const { nodeId } = this.#knownNodes.get(node)
     this.#assertNotDisconnected()
-    return this.#getNodeConnection(nodeId).host(signal)
+    const connection = this.#getNodeConnection(nodeId)
+    const { state } = connection
+    if (state.state === 'failed' && this.#isKeyStillUnknown(state)) throw AppError.fromData(state.error)
+    return connection.host(signal)
   }
 
   /** Connects to a node, and returns the endpoint and secrets that worked. */
@@ -151,11 +145,8 @@ export class ClusterNodeConnections {
     return route
   }
 
-  async hostUnlessRefused(node: string, signal: AbortSignal): Promise<Host> {
-    const state = this.#nodes.get(this.#knownNodes.get(node).nodeId)?.state
-    if (state?.state === 'failed' && (areCredentialsRejected(state) || this.#isKeyStillUnknown(state)))
-      throw AppError.fromData(state.error)
-    return this.host(node, signal)
+  forgetRefusals(node: string): void {
+    this.#nodes.get(this.#knownNodes.get(node).nodeId)?.forgetRefusals()
   }
 
   #isKeyStillUnknown({ error, testedAt }: FailedState): boolean {
@@ -165,7 +156,11 @@ export class ClusterNodeConnections {
 
   /** @param fallback the manager that the connection has failed over to, or null to use the saved address */
   async connectedHost(fallback: FallbackManager | null, signal: AbortSignal): Promise<Host> {
-    return fallback === null ? this.#getSavedHost() : this.host(fallback.nodeId, signal)
+    if (fallback !== null) return this.host(fallback.nodeId, signal)
+    // The cluster connection uses the same login, and decides when to try it again.
+    const link = this.#deps.snapshot()?.link
+    if (link?.state === 'failed' && isFailedLogin(link.error)) throw AppError.fromData(link.error)
+    return this.#getSavedHost()
   }
 
   /**
@@ -177,7 +172,7 @@ export class ClusterNodeConnections {
     for (const { nodeId } of unverified) {
       if (this.#nodes.has(nodeId)) continue
       // The error can be ignored here, because the node's connection state already records it.
-      await this.hostUnlessRefused(nodeId, abortAfter(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
+      await this.host(nodeId, abortAfter(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
     }
   }
 
@@ -225,6 +220,7 @@ export class ClusterNodeConnections {
         const release = await this.#slots.acquire(signal)
         try {
           const one = this.#getNodeConnection(nodeId)
+          one.forgetRefusals()
           await (canPrompt ? one.runInteractive(() => one.test(signal)) : one.test(signal))
         } finally {
           release()
@@ -243,16 +239,17 @@ export class ClusterNodeConnections {
    * credentials that were rejected.
    */
   async connectAll(): Promise<void> {
+    for (const [nodeId, node] of this.#nodes) {
+      if (node.refusal === null) continue
+      // These logins can now reuse the cluster connection's SSH sessions.
+      const needsJumpSecret =
+        node.refusal.code !== 'ssh.authFailed' && Number(node.refusal.details?.['hop']) > 0
+      if (needsJumpSecret || nodeId === this.#deps.route().nodeId) node.forgetRefusals()
+    }
     const needsConnection = (nodeId: string): boolean => {
       const state = this.#nodes.get(nodeId)?.state
       if (this.#simulatedNodeIds.has(nodeId) || this.#knownNodes.find(nodeId) === null) return false
-      return (
-        state === undefined ||
-        state.state === 'untested' ||
-        // Never retry rejected credentials. Other failures are worth retrying: for example, a node that
-        // needed a login prompt may now be able to reuse the cluster connection's SSH session.
-        (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
-      )
+      return state === undefined || state.state === 'untested' || state.state === 'failed'
     }
     const nodes = [...(this.#deps.snapshot()?.nodes.values() ?? [])]
     const missing = nodes.filter(({ id, state }) => state === 'ready' && needsConnection(id))
@@ -423,7 +420,7 @@ export class ClusterNodeConnections {
     this.#notReady = new Set([...nodes.values()].flatMap(({ id, state }) => (state === 'ready' ? [] : [id])))
     return recovered.flatMap((nodeId) => {
       const node = this.#nodes.get(nodeId)
-      return node?.state.state === 'failed' && !areCredentialsRejected(node.state)
+      return node?.state.state === 'failed' && node.refusal === null
         ? [node.test(abortAfter(BACKGROUND_TEST_TIMEOUT_MS))]
         : []
     })

@@ -19,7 +19,7 @@ interface FailoverSearchDeps {
   readonly openHost: OpenHost
   savedNodeId(): string | null
   getState(nodeId: string): NodeConnectionState | undefined
-  hostUnlessRefused(nodeId: string, signal: AbortSignal): Promise<Host>
+  host(nodeId: string, signal: AbortSignal): Promise<Host>
   route(nodeId: string, signal: AbortSignal): Promise<RouteCandidate>
 }
 
@@ -120,7 +120,7 @@ export class FailoverSearch {
   }
 
   async #findNewRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {
-    const host = await this.#deps.hostUnlessRefused(row.nodeId, signal)
+    const host = await this.#deps.host(row.nodeId, signal)
     assertActiveManager(row, await readMembership(await host.engine(signal), signal))
     return this.#deps.route(row.nodeId, signal)
   }

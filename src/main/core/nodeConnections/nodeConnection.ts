@@ -7,6 +7,8 @@ import { toAppError } from '../docker/toAppError.ts'
 import type { PromptUser, AuthPrompt } from '../dockerEndpoints/transportDeps.ts'
 import type { Host } from '../hosts/host.ts'
 import { LazyResource } from '../hosts/lazyResource.ts'
+import { RecentRefusal } from '../hosts/recentRefusal.ts'
+import { isFailedLogin } from '../jobs/retryPolicy.ts'
 import { confirmNode, inspectNode, type NodeInspection } from './inspectNode.ts'
 import { connectToNode, type ReachedNode } from './connectToNode.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
@@ -34,6 +36,7 @@ export class NodeConnection {
   readonly #connection: LazyResource<ReachedNode>
   #state: NodeConnectionState = { state: 'untested' }
   #confirmedAt = 0
+  readonly #refusal = new RecentRefusal()
   /** Previous connections that are still in use. */
   readonly #draining = new Set<ReachedNode>()
   /** The number of running operations that may prompt the user. */
@@ -62,8 +65,19 @@ export class NodeConnection {
     return this.#connection.current?.candidate ?? null
   }
 
+  /** The last rejected login, until it may be tried again. */
+  get refusal(): AppError | null {
+    return this.#refusal.error
+  }
+
+  forgetRefusals(): void {
+    this.#refusal.forget()
+    this.#connection.current?.host.forgetSudoRefusal?.()
+  }
+
   /** Returns the node's host, and connects if necessary. Throws if every connection method fails. */
   async host(signal: AbortSignal): Promise<Host> {
+    this.#refusal.throwIfRecent()
     const { current } = this.#connection
     if (current && (await this.#isStillValid(current, signal))) return current.host
     return (await this.#connection.get(signal)).host
@@ -122,6 +136,7 @@ export class NodeConnection {
     const before = this.#connection.close(
       new AppError('cancelled', 'The connection settings for this node changed.'),
     )
+    this.#refusal.forget()
     this.#setState({ state: 'untested' })
     const all = before ? [before, ...this.#draining] : [...this.#draining]
     await Promise.all(all.map(({ candidate, host }) => this.#deps.release(candidate, host)))
@@ -193,7 +208,10 @@ export class NodeConnection {
       }
       signal.throwIfAborted()
       this.#drain(current)
-      return false
+      if (!isFailedLogin(error) || error.details?.['hop'] !== 0) return false
+      // A search for another route would offer the same credentials again.
+      this.#setFailed(error)
+      throw error
     }
   }
 
@@ -223,12 +241,14 @@ export class NodeConnection {
   }
 
   #applyInspection(inspection: NodeInspection): void {
+    this.#refusal.forget()
     if (inspection.kind === 'shellOnly') return this.#setFailed(inspection.error)
     this.#confirmedAt = performance.now()
     this.#setState({ state: 'ready', testedAt: new Date().toISOString(), ...inspection.facts })
   }
 
   #setFailed(error: AppError): void {
+    this.#refusal.record(error)
     this.#setState({ state: 'failed', testedAt: new Date().toISOString(), error: error.toData() })
   }
 

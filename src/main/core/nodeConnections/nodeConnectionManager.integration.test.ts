@@ -35,15 +35,44 @@ describe('a host', () => {
     async (code) => {
       fixture.machines.set('ops@10.0.0.12', new AppError(code, 'Refused.'))
       const refused = expect.objectContaining({ code })
-      await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
+      await expect(fixture.links.host(id, 'n2', never)).rejects.toEqual(refused)
       const tried = fixture.addresses().length
-      await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
+      await expect(fixture.links.host(id, 'n2', never)).rejects.toEqual(refused)
       expect(fixture.addresses()).toHaveLength(tried)
       fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
       await fixture.links.test(id, 'n2', never)
-      expect((await fixture.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
+      expect((await fixture.links.host(id, 'n2', never)).address).toBe('ops@10.0.0.12')
     },
   )
+  it.each([
+    new AppError('ssh.authFailed', 'Refused.'),
+    new AppError('ssh.passphraseNeeded', 'Refused.'),
+    new AppError('docker.permission', 'Refused.', { details: { isSudoRefused: true } }),
+  ])('is retried 15 minutes after $code, and not when the cluster reconnects', async (error) => {
+    vi.useFakeTimers({ toFake: ['Date'] })
+    const connect = () => fixture.links.host(id, 'n2', never)
+    fixture.machines.set('ops@10.0.0.12', error)
+    await expect(connect()).rejects.toThrow('Refused.')
+    fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
+    vi.setSystemTime(Date.now() + 15 * 60_000 - 1)
+    fixture.links.connectAll(id)
+    await expect(connect()).rejects.toThrow('Refused.')
+    vi.setSystemTime(Date.now() + 1)
+    await connect()
+  })
+  it('accepts new credentials right after a rejected login', async () => {
+    fixture.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
+    fixture.machines.set('root@10.0.0.12', { nodeId: 'n2' })
+    await expect(fixture.links.host(id, 'n2', never)).rejects.toThrow('Refused.')
+    await fixture.links.set(id, 'n2', ssh({ host: '10.0.0.12', user: 'root' }), never)
+    expect((await fixture.links.host(id, 'n2', never)).address).toBe('root@10.0.0.12')
+  })
+  it('does not repeat the rejected login of the cluster connection', async () => {
+    const error = new AppError('ssh.authFailed', 'Refused.').toData()
+    const link = { state: 'failed', error, since: '', lastLiveAt: null, nextTryAt: null } as const
+    fixture.snapshot = { ...createClusterState('n1'), link }
+    await expect(fixture.links.connectedHost(id, never)).rejects.toThrow('Refused.')
+  })
   it.each(['after 15 minutes', 'after a successful test'])(
     'that rejected the login of a failover is tried again only %s',
     async (when) => {
@@ -77,17 +106,17 @@ describe('a host', () => {
     const hungUp = new AppError('ssh.authFailed', 'It hung up.', { details: { undecided: true } })
     fixture.machines.set('ops@10.0.0.12', hungUp)
     const refused = expect.objectContaining({ code: 'ssh.authFailed' })
-    await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
+    await expect(fixture.links.host(id, 'n2', never)).rejects.toEqual(refused)
     fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
-    await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
+    await expect(fixture.links.host(id, 'n2', never)).rejects.toEqual(refused)
     vi.setSystemTime(Date.now() + 60_000)
-    expect((await fixture.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
+    expect((await fixture.links.host(id, 'n2', never)).address).toBe('ops@10.0.0.12')
   })
   it.each(['after a delay', 'after a key is trusted'])(
     'with an unknown key is retried in the background only %s',
     async (when) => {
       vi.useFakeTimers({ toFake: ['Date'] })
-      const connect = () => fixture.links.hostUnlessRefused(id, 'n2', never)
+      const connect = () => fixture.links.host(id, 'n2', never)
       fixture.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.'))
       await expect(connect()).rejects.toThrow('Not known.')
       fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
@@ -228,7 +257,7 @@ describe('a node that prompts for a one-time code', () => {
     expect(await waitForState('failed')).toMatchObject({ error: { code: 'ssh.secretNeeded' } })
     for await (const all of fixture.links.watch(id, never))
       if (all.map(({ state }) => state.state).join(' ') === 'ready failed failed') break
-    await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toMatchObject({
+    await expect(fixture.links.host(id, 'n2', never)).rejects.toMatchObject({
       code: 'ssh.secretNeeded',
     })
   })

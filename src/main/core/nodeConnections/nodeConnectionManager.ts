@@ -53,8 +53,12 @@ export class AllNodeConnections implements NodeConnections {
     return this.#getLinks(connectionId).route(nodeId, signal)
   }
 
-  async hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {
-    return this.#getLinks(connectionId).hostUnlessRefused(nodeId, signal)
+  /**
+   * Lets the next use try a rejected login or a refused sudo again. Only for an action that limits its own
+   * attempts, and never for a page or a periodic job.
+   */
+  forgetRefusals(connectionId: string, nodeId: string): void {
+    this.#getLinks(connectionId).forgetRefusals(nodeId)
   }
 
   async connectedHost(connectionId: string, signal: AbortSignal): Promise<Host> {

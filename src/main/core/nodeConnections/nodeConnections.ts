@@ -53,17 +53,14 @@ export interface NodeConnections {
    * /info to confirm that the right node responded. If Docker is not responding, a method that has worked
    * before is accepted without this check, and only the host's `shell` can be used.
    *
+   * Servers block clients after repeated failures, so a rejected login is rethrown for 15 minutes, or until
+   * `test` or new credentials. A recent `ssh.hostKeyUnknown` is rethrown too.
+   *
    * Throws AppError `engine.notFound` if the node is unknown, `nodeLink.none` if no connection
    * method is available, and `nodeLink.otherMachine` if a different server responds. SSH and Docker errors
    * are passed on.
    */
   host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
-  /**
-   * Like `host`, but for background work. It does not retry rejected credentials, because servers block
-   * clients after repeated failures. Instead, it rethrows the earlier `ssh.authFailed` until the user retries
-   * manually. It also rethrows a recent `ssh.hostKeyUnknown`.
-   */
-  hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /** Returns the host that the cluster connection uses, even if that host is not part of a swarm. */
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
   /**
@@ -78,7 +75,7 @@ export interface NodeConnections {
   watch(connectionId: string, signal: AbortSignal): AsyncIterable<NodeConnectionInfo[]>
   /**
    * Tests the connection to one node, or to all nodes if `nodeId` is undefined. Failures are returned, not
-   * thrown.
+   * thrown. It repeats a rejected login and a refused sudo, so call it only at the user's request.
    * @param canPrompt whether the user is available to answer login prompts
    */
   test(

@@ -62,7 +62,7 @@ export async function* watchCertificates(
   connectionId: string,
   deps: {
     readonly engine: (signal: AbortSignal) => Promise<Engine>
-    readonly links: Pick<NodeConnections, 'hostUnlessRefused'>
+    readonly links: Pick<NodeConnections, 'host'>
     readonly intervals?: Partial<typeof defaultIntervals>
   },
   signal: AbortSignal,
@@ -112,14 +112,14 @@ export async function* watchCertificates(
 async function readCertificate(
   connectionId: string,
   nodeId: string,
-  links: Pick<NodeConnections, 'hostUnlessRefused'>,
+  links: Pick<NodeConnections, 'host'>,
   slots: Semaphore,
   signal: AbortSignal,
 ): Promise<ReadResult> {
   try {
     const release = await slots.acquire(signal)
     try {
-      const host = await links.hostUnlessRefused(connectionId, nodeId, signal)
+      const host = await links.host(connectionId, nodeId, signal)
       const shell = await host.shell(signal)
       const rootDir = await readRootDirOrDefault(host, signal)
       return { ...(await readNodeCertificate(shell, rootDir, signal)), error: null }

@@ -67,7 +67,11 @@ export class ChannelSocket extends Duplex {
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
-    this.#onceOpen((channel) => channel.write(chunk, done))
+    this.#onceOpen((channel) => {
+      // A write error would hide the error output of a command that exited at once.
+      if (channel.type === 'session' && channel.writableEnded && !this.#hasReceivedData) done()
+      else channel.write(chunk, done)
+    })
   }
 
   override _final(done: (error?: Error | null) => void): void {

@@ -47,7 +47,7 @@ export interface ManagerFinder {
   otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null>
   verifyManagerRoutes(connectionId: string): void
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
-  hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
+  host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
 }
 
 /** The minimum delay between connection attempts after a permanent failure, such as a changed host key. */
@@ -489,7 +489,7 @@ export class Clusters {
         isOneShot: this.#observers.isOneShot === true,
         onlyStack: this.#observers.onlyStack,
         nodeHost: async (nodeId, signal) => {
-          const host = await this.#managers()?.hostUnlessRefused(id, nodeId, signal)
+          const host = await this.#managers()?.host(id, nodeId, signal)
           if (host === undefined) throw new AppError('connection.notConnected', 'The node is not connected.')
           return host
         },

@@ -5,10 +5,12 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { execStream } from '../docker/containerExec.ts'
 import type { Host, Shell } from '../hosts/host.ts'
 import { decompressStream, gunzipStream, batchChunks } from './compression.ts'
-import { toNodeCommand } from './nodeCli.ts'
+import { findNodeCli, toNodeCommand } from './nodeCli.ts'
 
 export interface NodeCompressor {
   readonly shell: Shell
+  /** Whether the Docker CLI needs sudo. */
+  readonly asRoot?: boolean
   readonly format: 'zstd' | 'gzip'
 }
 
@@ -27,10 +29,10 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
   if (host.overSsh !== true) return null
   const options = { signal: withTimeout(signal, PROBE_TIMEOUT_MS) }
   try {
-    const shell = await host.shell(options.signal)
-    const script = 'command -v docker >/dev/null && { command -v zstd || command -v gzip; }'
-    const program = (await shell.runOrThrow(script, options)).trim()
-    if (program.endsWith('zstd')) return { shell, format: 'zstd' }
+    const cli = await findNodeCli(host, options.signal)
+    if (cli === null) return null
+    const { shell, asRoot } = cli
+    if (cli.hasZstd) return { shell, asRoot, format: 'zstd' }
     let start: number | undefined
     let bytes = 0
     try {
@@ -44,7 +46,7 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
       if (signal.aborted || start === undefined) throw error
     }
     const seconds = (performance.now() - (start ?? 0)) / 1000
-    return bytes / seconds < GZIP_BYTES_PER_SECOND ? { shell, format: 'gzip' } : null
+    return bytes / seconds < GZIP_BYTES_PER_SECOND ? { shell, asRoot, format: 'gzip' } : null
   } catch {
     signal.throwIfAborted()
     return null
@@ -57,7 +59,7 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
  * @throws AppError `link.lost` if the connection drops
  */
 export function compressOnNode(
-  { shell, format }: NodeCompressor,
+  { shell, asRoot = false, format }: NodeCompressor,
   command: string,
   signal: AbortSignal,
   onStderr: (text: string) => void = () => {},
@@ -68,7 +70,7 @@ export function compressOnNode(
     `status=$({ { ( ${command} ) 3>&- 4>&-; echo $? >&3; } | ${COMPRESS_COMMANDS[format]} >&4; } 3>&1) || exit`,
     'exit "${status:-1}"',
   ].join('\n')
-  return shell.bytes(script, { signal, onOutput: onStderr })
+  return shell.bytes(script, { signal, asRoot, onOutput: onStderr })
 }
 
 const MAX_STDERR_LENGTH = 4000

@@ -21,7 +21,7 @@ export function createActivityFeature({ store, clusters, nodeConnections, deps }
         : activityStore,
     swarmOf: (id) => store.swarms.get(id),
     containerEnd: async (id, taskId, signal, onOomKill) => {
-      const host = nodeConnections.hostUnlessRefused.bind(nodeConnections)
+      const host = nodeConnections.host.bind(nodeConnections)
       const exit = await readContainerExit({ clusters, nodeConnections: { host } }, id, taskId, signal)
       // Do not record OOM kills in the demo, because its container exits are simulated.
       if (exit.outOfMemory && !clusters.connection(id).demo) {

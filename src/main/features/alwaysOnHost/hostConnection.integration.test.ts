@@ -1,7 +1,7 @@
 // Tests the requests that the desktop app and the host refuse.
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it, vi } from 'vitest'
+import { assert, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { attach, fakeHost, openInstance } from '../../../testing/alwaysOnHost/hostFixture.ts'
 import { createInstalledServer } from '../../../testing/alwaysOnHost/installedServer.ts'
@@ -28,6 +28,25 @@ it('sends saved passwords only to the server that they were entered for', async 
   ]
   expect(connect.mock.calls.map(([, secrets]) => secrets)).toEqual([saved, saved, none, none])
 })
+
+it.each(['ssh.authFailed', 'host.rootNeeded'] as const)(
+  'waits for the user’s retry after %s',
+  async (code) => {
+    const { client } = await openInstance()
+    const connect = vi.spyOn(HostConnection.prototype, 'connect')
+    const connection = { host: { address: '', close: async () => {} }, remote: fakeHost(client) }
+    connect.mockResolvedValue(connection)
+    await client.alwaysOn.attach({ endpoint })
+    const [instance] = connect.mock.contexts
+    assert(instance instanceof HostConnection)
+    connect.mockClear().mockRejectedValue(new AppError(code, 'Refused.'))
+    await instance.close()
+    for (const _ of [1, 2]) expect(await client.alwaysOn.get()).toMatchObject({ error: { code } })
+    expect(connect).toHaveBeenCalledOnce()
+    connect.mockResolvedValue(connection)
+    expect(await client.alwaysOn.attach({ endpoint })).toMatchObject({ error: null })
+  },
+)
 
 it('refuses another version and a read-only cluster', async () => {
   const [desktop, host] = await Promise.all([openInstance(), openInstance({ version: '9.0.0' })])

@@ -6,6 +6,7 @@ import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { endpoint as anyEndpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import { RecentRefusal } from '../../core/hosts/recentRefusal.ts'
 import type { Core } from '../../core/core.ts'
 import { createShutdownError } from '../../core/jobs/runningWork.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
@@ -35,6 +36,7 @@ export class HostConnection {
   readonly #core: Pick<Core, 'deps' | 'store' | 'openHost'>
   #connected: Promise<OpenConnection> | null = null
   #isDisposed = false
+  readonly #refusal = new RecentRefusal('try again in Settings ▸ Always-on host')
   readonly #listeners: Array<() => void> = []
 
   constructor(core: Pick<Core, 'deps' | 'store' | 'openHost'>) {
@@ -72,6 +74,7 @@ export class HostConnection {
       if (this.#isDisposed) throw createShutdownError()
       // The always-on host may have been changed or removed since the first attempt.
       const { endpoint } = this.require()
+      this.#refusal.throwIfRecent()
       const wasOpen = this.#connected !== null
       const secrets = this.#core.store.secrets.forEndpoint(owners.alwaysOn, endpoint)
       const connection = (this.#connected ??= this.connect(endpoint, secrets))
@@ -79,7 +82,10 @@ export class HostConnection {
       // one.
       const drop = () => (this.#connected === connection ? this.close() : undefined)
       const { remote } = await connection.catch(async (error: unknown) => {
-        await drop()
+        if (this.#connected === connection) {
+          this.#connected = null
+          this.#refusal.record(error)
+        }
         throw error
       })
       try {
@@ -165,8 +171,9 @@ export class HostConnection {
     return this.close()
   }
 
-  /** The next use connects again. */
+  /** The next use connects again, even after a rejected login. */
   async close(): Promise<void> {
+    this.#refusal.forget()
     const previousConnection = this.#connected
     this.#connected = null
     const open = await previousConnection?.catch(() => null)

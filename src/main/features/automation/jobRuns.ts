@@ -56,7 +56,7 @@ export function jobRuns({ clusters, nodeConnections }: Pick<Core, 'clusters' | '
       const tasks = await readTasks(engine, { service: [job.id], '_up-to-date': ['true'] }, names, signal)
       const counts = await Promise.all(
         [...new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))].map(async (nodeId) => {
-          const host = await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal)
+          const host = await nodeConnections.host(connectionId, nodeId, signal)
           return pruneJobContainers(await host.engine(signal), job.id, signal)
         }),
       )

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
 import type { Core } from '../../core/core.ts'
+import type { Host } from '../../core/hosts/host.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { createFileBackups } from './raftBackups/fileBackupStore.ts'
 import { createUnlockKeyStore } from './raftBackups/unlockKeyStore.ts'
@@ -37,6 +38,8 @@ export function createClusterFeature({ deps, store, clusters, nodeConnections }:
     actions: bindTools(clusterActions, (tools): ClusterTools => ({
       ...tools,
       ...stores,
+      nodeHost: (nodeId, signal) => tools.nodeHost(nodeId, signal).then(allowSudo),
+      connectedHost: (signal) => tools.connectedHost(signal).then(allowSudo),
       connectedEngine: (signal) => clusters.engine(tools.connection.id, signal),
       knownManagers: () => nodeConnections.known(tools.connection.id).filter(({ manager }) => manager),
       findManagerWithLeader: (engine, signal) =>
@@ -45,4 +48,10 @@ export function createClusterFeature({ deps, store, clusters, nodeConnections }:
     })),
     handlers: { swarm: swarmHandlers({ ...stores, clusters, nodeConnections, audit: store.audit }) },
   }
+}
+
+/** A recovery must try sudo again, because a swarm without a leader has no node page with a connection test. */
+function allowSudo(host: Host): Host {
+  host.forgetSudoRefusal?.()
+  return host
 }

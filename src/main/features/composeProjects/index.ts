@@ -26,7 +26,7 @@ export function createComposeProjectsFeature(
         clusters,
         projects,
         connectedHost: (id, signal) => nodeConnections.connectedHost(id, signal),
-        nodeHost: (id, nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
+        nodeHost: (id, nodeId, signal) => nodeConnections.host(id, nodeId, signal),
         socketOf: (id) => socketOf(clusters.connection(id).endpoint),
       }),
     },

@@ -69,7 +69,7 @@ export function exposureHandlers(
     let entry = cache.get(feed)
     if (entry?.key !== key) {
       const checks = new NodeChecks(
-        (nodeId, deadline) => nodeConnections.hostUnlessRefused(id, nodeId, deadline),
+        (nodeId, deadline) => nodeConnections.host(id, nodeId, deadline),
         state.info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
         work.signal,
       )

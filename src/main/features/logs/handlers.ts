@@ -8,7 +8,7 @@ import type { ClusterReader } from '../../core/state/clusterReader.ts'
 
 export function logsHandlers(
   clusters: ClusterReader,
-  links: Pick<NodeConnections, 'hostUnlessRefused'>,
+  links: Pick<NodeConnections, 'host'>,
 ): Handlers['logs'] {
   return {
     read: ({ connectionId, ...query }, { signal }) =>
@@ -17,13 +17,13 @@ export function logsHandlers(
         query,
         signal,
         async (nodeId, requestSignal) =>
-          (await links.hostUnlessRefused(connectionId, nodeId, requestSignal)).engine(requestSignal),
+          (await links.host(connectionId, nodeId, requestSignal)).engine(requestSignal),
       ),
     search: ({ connectionId, ...query }, { signal }) =>
       searchHistory(
         {
           engine: (requestSignal) => clusters.engine(connectionId, requestSignal),
-          host: (nodeId, requestSignal) => links.hostUnlessRefused(connectionId, nodeId, requestSignal),
+          host: (nodeId, requestSignal) => links.host(connectionId, nodeId, requestSignal),
         },
         query,
         signal,

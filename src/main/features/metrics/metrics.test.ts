@@ -12,7 +12,7 @@ it('keeps the problems of a cluster that waits for its turn', () => {
     waitForState: unused,
     measurePrune: unused,
     followNode: unused,
-    nodeConnections: { hostUnlessRefused: unused },
+    nodeConnections: { host: unused },
     audit: { list: unused },
     activity: { list: unused, exitsSince: unused },
     history: { add: unused, read: unused, forget: unused, setWrites: unused, close: unused },

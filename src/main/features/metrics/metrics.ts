@@ -44,7 +44,7 @@ export interface MetricsDeps {
    * disconnected or its tasks are still loading. Never opens a connection.
    */
   readonly currentState: (connectionId: string) => ClusterState | null
-  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<NodeConnections, 'host'>
   /** Returns the bytes that a prune with the default options would free on the node. */
   readonly measurePrune: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<number>
   readonly audit: Pick<AuditLog, 'list'>
@@ -245,7 +245,7 @@ export class Metrics {
     if (simulated !== undefined)
       await this.#loadDemoHistory(
         connectionId,
-        await nodeConnections.hostUnlessRefused(connectionId, simulated.id, signal),
+        await nodeConnections.host(connectionId, simulated.id, signal),
       )
     return buildCharts(await history.read(connectionId, subject, range), subject, cores)
   }
@@ -275,12 +275,10 @@ export class Metrics {
     if (existing) return existing
     const { waitForState, currentState, nodeConnections, history, followNode, setPressures } = this.#deps
     const pressures = new PressureMonitor()
-    const hosts = new HostMonitor((nodeId, signal) =>
-      nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
-    )
+    const hosts = new HostMonitor((nodeId, signal) => nodeConnections.host(connectionId, nodeId, signal))
     const disks = new DiskAnalyzer({
       read: async (nodeId, signal) => {
-        const host = await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal)
+        const host = await nodeConnections.host(connectionId, nodeId, signal)
         const { parts } = await readNodeDiskUsage(host, signal)
         const engine = await this.#deps.engine(connectionId, signal)
         const [prunableBytes, unlimitedLog] = await Promise.all([
@@ -321,7 +319,7 @@ export class Metrics {
       connect: (signal) => waitForState(connectionId, signal),
       clusterState: () => currentState(connectionId),
       open: async (nodeId, signal) => {
-        const host = await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal)
+        const host = await nodeConnections.host(connectionId, nodeId, signal)
         return withNodeEvents(await openReader(host, signal), host, (engine, closed) =>
           followNode(connectionId, nodeId, engine, closed),
         )

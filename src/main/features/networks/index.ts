@@ -7,7 +7,7 @@ export { createNetwork, removeNetwork } from './networkActions.ts'
 export function createNetworksFeature({ clusters, nodeConnections }: Core) {
   const networks = networksHandlers(
     clusters,
-    (connectionId) => (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
+    (connectionId) => (nodeId, signal) => nodeConnections.host(connectionId, nodeId, signal),
   )
   return { handlers: { networks }, actions: networkActions }
 }

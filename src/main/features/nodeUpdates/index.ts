@@ -25,9 +25,13 @@ export function createNodeUpdatesFeature(
   const demoServers = new Map<string, Server>()
   const running = new Set<string>()
 
-  function getServer(connectionId: string, node: SwarmNode, connect: 'host' | 'hostUnlessRefused'): Server {
+  function getServer(connectionId: string, node: SwarmNode, isUpdating = false): Server {
     if (!isSimulated(node))
-      return createSshServer(node, (signal) => nodeConnections[connect](connectionId, node.id, signal))
+      return createSshServer(node, (signal) => {
+        // Logins and sudo can fail briefly during an upgrade or a reboot. `poll` limits the attempts.
+        if (isUpdating) nodeConnections.forgetRefusals(connectionId, node.id)
+        return nodeConnections.host(connectionId, node.id, signal)
+      })
     const key = `${connectionId} ${node.id}`
     const server = demoServers.get(key) ?? createDemoServer(node)
     demoServers.set(key, server)
@@ -36,8 +40,7 @@ export function createNodeUpdatesFeature(
 
   function getCache(connectionId: string): UpdateCache {
     const cache =
-      caches.get(connectionId) ??
-      createUpdateCache((node) => getServer(connectionId, node, 'hostUnlessRefused'), work.signal)
+      caches.get(connectionId) ?? createUpdateCache((node) => getServer(connectionId, node), work.signal)
     caches.set(connectionId, cache)
     return cache
   }
@@ -69,7 +72,7 @@ export function createNodeUpdatesFeature(
       ...tools,
       updates: {
         cache: getCache(tools.connection.id),
-        server: (node) => getServer(tools.connection.id, node, 'host'),
+        server: (node) => getServer(tools.connection.id, node, true),
         testNetwork: () => testNetwork(tools.connection.id),
         running,
         quitSignal: work.signal,

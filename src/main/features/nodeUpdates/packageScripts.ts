@@ -31,7 +31,8 @@ if [ $manager = apt ]; then
 else dnf $release -q -y --refresh '--setopt=*.skip_if_unavailable=0' makecache; fi`
 
 /**
- * Lists pending updates without needing root access or the network.
+ * Lists pending updates without needing root access or the network. apt builds its cache in memory, because
+ * as root it would write about 100 MB.
  *
  * The script also detects a pending reboot by comparing package installation times with the boot time. The
  * usual signals are not enough: Debian sets no reboot flag for a new kernel, and dnf's needs-restarting
@@ -49,7 +50,7 @@ case $(readlink "/proc/$(cat /run/docker.pid 2>/dev/null)/exe") in *'(deleted)')
 if [ $manager = apt ]; then
   stat -c %Z /boot/vmlinuz-* 2>/dev/null | flag_if_newer
   if dpkg-query -W -f '${'$'}{db:Status-Abbrev}\n' | grep -q '^.[HUFWt]'; then echo incomplete; fi
-  nice apt-get --simulate --with-new-pkgs upgrade
+  nice apt-get --simulate --with-new-pkgs -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= upgrade
 else
   rpm -q --qf '%{INSTALLTIME}\n' kernel kernel-core kernel-rt kernel-uek glibc systemd dbus dbus-broker linux-firmware microcode_ctl | flag_if_newer
   query() { nice dnf $release -q --cacheonly '--setopt=*.skip_if_unavailable=0' repoquery --upgrades "$@"; }

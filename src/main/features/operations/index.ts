@@ -65,7 +65,7 @@ export function createOperationsFeature(
     pauses,
     isSettling: () => wake.isSettling(),
     clusters,
-    nodeHost: (...args) => nodeConnections.hostUnlessRefused(...args),
+    nodeHost: (...args) => nodeConnections.host(...args),
     operations,
     log,
     caller: self,

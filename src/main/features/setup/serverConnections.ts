@@ -37,7 +37,11 @@ export class MachineHosts {
     const route = this.#routeTo(machineId)
     const key = JSON.stringify([route.endpoint, route.secrets])
     const cached = this.#open.get(machineId)
-    if (cached?.routeKey === key) return cached.host
+    if (cached?.routeKey === key) {
+      // The user starts every check and step of a setup.
+      cached.host.forgetSudoRefusal?.()
+      return cached.host
+    }
     if (cached !== undefined) void cached.host.close()
     const host = this.#openHost(route.endpoint, route.secrets, () => this.#createPromptHandler(machineId))
     this.#open.set(machineId, { host, routeKey: key })

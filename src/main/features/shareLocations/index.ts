@@ -25,7 +25,7 @@ export function createShareLocationsFeature(
         return state?.synced !== true || clusters.route(id).parked ? [] : [[id, state] as const]
       }),
     listVolumes: async (id, nodeId, signal) => {
-      const host = await nodeConnections.hostUnlessRefused(id, nodeId, signal)
+      const host = await nodeConnections.host(id, nodeId, signal)
       return listNodeVolumes(await host.engine(signal), false, signal, Promise.resolve([]))
     },
     publish: (id, splits) => clusters.setSplitShares(id, splits),

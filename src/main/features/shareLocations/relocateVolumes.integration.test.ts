@@ -151,7 +151,7 @@ test('only warns about other options, and about another spelling of the location
 test('compares with the live service if its node does not respond', async () => {
   const services = { web: user(on(2)) }
   await deploy('silent', nfs(), services)
-  vi.spyOn(AllNodeConnections.prototype, 'hostUnlessRefused').mockResolvedValue(fakeHost({}))
+  vi.spyOn(AllNodeConnections.prototype, 'host').mockResolvedValue(fakeHost({}))
   await expectRefusal(await deployOf('silent', nfs('new.test'), services), /split/)
 })
 

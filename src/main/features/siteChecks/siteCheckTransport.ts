@@ -18,7 +18,7 @@ export function createCheckTools(core: Core, id: string): CheckTools {
   let usesSsh: Promise<boolean> | undefined
   return {
     engine: (signal) => clusters.engine(id, signal),
-    host: (nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
+    host: (nodeId, signal) => nodeConnections.host(id, nodeId, signal),
     probe: async (site, signal, address) => {
       const { demo, endpoint } = clusters.connection(id)
       if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')

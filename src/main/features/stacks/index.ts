@@ -91,13 +91,13 @@ export function createStacksFeature(
     freeDisk,
     lastLocation: createPinStore(store.database).location,
     git,
-    nodeHost: (id, nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
+    nodeHost: (id, nodeId, signal) => nodeConnections.host(id, nodeId, signal),
     nodes: (id, stack, query, signal) =>
       inspectNodes(
         clusters.get(id).feed.state,
         stack,
         query,
-        (nodeId, each) => nodeConnections.hostUnlessRefused(id, nodeId, each),
+        (nodeId, each) => nodeConnections.host(id, nodeId, each),
         signal,
       ),
   }

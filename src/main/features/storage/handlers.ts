@@ -67,7 +67,7 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
       confirmLocalData(
         pins,
         await clusters.get(connectionId).feed.synced(signal),
-        (nodeId, each) => deps.nodeConnections.hostUnlessRefused(connectionId, nodeId, each),
+        (nodeId, each) => deps.nodeConnections.host(connectionId, nodeId, each),
         signal,
       ),
     exports: async ({ connectionId, server }, { signal }) => {

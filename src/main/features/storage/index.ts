@@ -175,9 +175,9 @@ export function createStorageFeature(
         }),
       ),
     check: async (id, nodeId, signal) =>
-      checkShareMounts(await nodeConnections.hostUnlessRefused(id, nodeId, signal), signal),
+      checkShareMounts(await nodeConnections.host(id, nodeId, signal), signal),
     inspect: async (id, nodeId, paths, signal) =>
-      inspectHostPaths(await nodeConnections.hostUnlessRefused(id, nodeId, signal), paths, signal, {
+      inspectHostPaths(await nodeConnections.host(id, nodeId, signal), paths, signal, {
         withContainers: true,
       }),
     publish: (id, shares, hostPaths, hasAllShares) => {

@@ -64,7 +64,7 @@ export function AlwaysOnPanel() {
           </div>
         </div>
       )}
-      {host.data && <HostDetails host={host.data} />}
+      {host.data && <HostDetails host={host.data} onConnected={() => void host.refetch()} />}
       {(isChoosing || suggested !== undefined) && (
         <AttachHostDialog current={host.data ?? null} suggested={suggested} onClose={close} />
       )}
@@ -74,11 +74,23 @@ export function AlwaysOnPanel() {
 
 const reveal = (element: HTMLElement | null): void => element?.scrollIntoView({ block: 'center' })
 
-function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
+function HostDetails({
+  host,
+  onConnected,
+}: {
+  readonly host: AlwaysOnHost
+  readonly onConnected: () => void
+}) {
   const { name, address, running, isOutdated, error } = host
   const client = useClient()
   const [search] = useSearchParams()
   const open = useMutation({ mutationFn: () => client.alwaysOn.open(), onError: notifyError })
+  // Polling does not repeat a rejected login.
+  const retry = useMutation({
+    mutationFn: () => client.alwaysOn.attach({ endpoint: host.endpoint }),
+    onSuccess: onConnected,
+    onError: notifyError,
+  })
   const move = () =>
     openDialog(
       `Move clusters and rules to ${name}`,
@@ -114,7 +126,7 @@ function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
       {error === null ? (
         <p>To manage the tokens, credentials and other clusters of {name}, open it in your browser.</p>
       ) : (
-        <ErrorNotice error={error} />
+        <ErrorNotice error={error} onRetry={() => retry.mutate()} />
       )}
       {running === null && (
         <p>If {name} will not return, forget it, then install a host on another server.</p>

@@ -1,4 +1,5 @@
 // Reaches Docker over SSH by forwarding its socket, or by running `docker system dial-stdio` as a fallback.
+import { stripVTControlCharacters } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
 import type { LinkVia, SshEndpoint } from '../../../../shared/model/connection.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
@@ -7,6 +8,7 @@ import { hopName, DEFAULT_DOCKER_SOCKET } from '../../dockerEndpoints/endpoint.t
 import { createEngineLink, type EngineLink } from './engineTransport.ts'
 import type { Attempt, TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../../store/endpointSecrets.ts'
+import { classifySudoError, findSudoReason, REQUIRETTY_HINT, requiresTty } from '../../hosts/sudoPassword.ts'
 import { SshLink } from './sshTransport.ts'
 import type { TransportAgent } from './transportAgent.ts'
 import { isPasswordExpired, passwordExpiredError } from '../../ssh/expiredPassword.ts'
@@ -21,6 +23,7 @@ const MAX_SESSIONS = 8
 const MAX_SESSIONS_WHEN_SHARED = 3
 /** Passes the full path of the docker binary, because sudo uses its own PATH. */
 const SUDO_DOCKER = 'sudo -n "$(command -v docker || echo docker)"'
+const DOCKER_STOPPED = /connect: (no such file|connection refused)|is the docker daemon running/i
 
 /**
  * Opens an SSH connection and connects to Docker through it. Closing the result also releases the SSH
@@ -62,7 +65,7 @@ export async function openSsh(
  * 1. Forward the Docker socket.
  * 2. Forward the socket of the user's Docker context (rootless Docker), unless a custom socket is set.
  * 3. Run `docker system dial-stdio`.
- * 4. Run the same command with `sudo -n`.
+ * 4. Run the same command with `sudo -n`, unless Docker is stopped.
  *
  * Throws AppError `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`,
  * `docker.tooNew` or `docker.notAnEngine`.
@@ -104,15 +107,19 @@ export async function connectEngineOverSsh(
         ssh.trackLogins(getSshPool(deps).getLostLogins(`${hopName(endpoint)} ${ssh.hostKey.fingerprint}`))
       return link
     } catch (error) {
-      const wrongUser = findWrongUserError(getNonHttpResponse(error))
+      const output = getNonHttpResponse(error)
+      const wrongUser = findWrongUserError(output)
       if (wrongUser !== null) {
         // sshd reads a key's forced command only at login.
         ssh.stopSharing()
         throw wrongUser
       }
+      if (output !== '' && method.via !== 'ssh-stream') throw createGreetingError(endpoint, output)
       if (attempt.signal.aborted || (error instanceof AppError && !isSessionLimitError(error))) throw error
       deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: method.via })
       failures.push(error)
+      // sudo would not help, and could log a refusal on every reconnect.
+      if (error instanceof CommandEnded && DOCKER_STOPPED.test(error.stderr)) break
       // The remaining methods start the user's shell.
       attempt.allowSlowServer(`Waiting for a slow shell on ${endpoint.host}`)
     }
@@ -127,6 +134,18 @@ export async function connectEngineOverSsh(
 function getNonHttpResponse(error: unknown): string {
   const cause = error instanceof AppError ? error.cause : null
   return cause instanceof Error && 'rawPacket' in cause ? String(cause.rawPacket) : ''
+}
+
+function createGreetingError(endpoint: SshEndpoint, output: string): AppError {
+  const [greeting = ''] = stripVTControlCharacters(output).split('HTTP/1.')
+  const [line = ''] = greeting.trim().split(/[\r\n]/)
+  return new AppError(
+    'docker.notAnEngine',
+    `The shell of ${hopName(endpoint)} prints ${line === '' ? 'text' : `“${line.slice(0, 80)}”`} at startup, which breaks the connection to Docker.`,
+    {
+      hint: 'Change its startup file, such as ~/.bashrc or config.fish, to print only in interactive shells.',
+    },
+  )
 }
 
 interface ConnectionMethod {
@@ -212,15 +231,16 @@ async function diagnose(
   // systemd leaves the socket in place while Docker is stopped. A sudo user does not need access to it.
   const hasSudo =
     isDenied &&
-    !stderr.includes('sudo') &&
+    classifySudoError(stderr) === null &&
+    !requiresTty(stderr) &&
     (await ssh.run(inShell(`${SUDO_DOCKER} --version`), signal).catch(() => null))?.code === 0
   // A server that shuts down during these checks has not denied anything.
   if (ssh.isLost || code === null) return new AppError('link.lost', 'The SSH connection was closed.')
   if (isDenied && !hasSudo)
     return new AppError(
       'docker.permission',
-      `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group.`,
-      { details },
+      `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group${requiresTty(stderr) ? ` (${findSudoReason(stderr)})` : ''}.`,
+      { details: { ...details, isSudoRefused: true }, ...(requiresTty(stderr) && { hint: REQUIRETTY_HINT }) },
     )
   if (hasSudo || stdout.includes('engine-socket-open'))
     return new AppError(

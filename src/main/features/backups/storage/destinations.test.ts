@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { AppError } from '../../../../shared/errors.ts'
 import { destinationDraft } from '../../../../shared/model/data/backupDestination.ts'
 import { MemoryStorage } from '../../../../testing/backups/memoryStorage.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
@@ -80,6 +81,20 @@ test.each([
   await add()
   await expect(save(changes, isNew)).rejects.toMatchObject({ field })
   expect([destinations.secretKey('nas'), destinations.passphrase('nas')]).toEqual(['key', 'correct horse'])
+})
+
+test('repeats a failed connection, but a rejected login only after a save', async () => {
+  const place = { kind: 'ssh', path: '/a', endpoint: { kind: 'ssh', host: 'a.test', user: 'a' } }
+  await save({ place }, true)
+  const read = vi.spyOn(storage, 'read')
+  for (const code of ['ssh.unreachable', 'ssh.authFailed'] as const)
+    read.mockImplementationOnce(() => {
+      throw new AppError(code, 'No.')
+    })
+  for (const code of ['ssh.unreachable', 'ssh.authFailed', 'ssh.authFailed'])
+    await expect(destinations.open('nas', signal)).rejects.toMatchObject({ code })
+  await save({ place })
+  await destinations.open('nas', signal)
 })
 
 test('keeps the encryption and the secrets if an edit omits them, and forgets them on removal', async () => {

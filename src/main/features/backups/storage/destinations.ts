@@ -10,6 +10,7 @@ import {
 } from '../../../../shared/model/data/backupDestination.ts'
 import { isAvailable } from '../../../../shared/storage/backupOverview.ts'
 import type { Host, OpenHost } from '../../../core/hosts/host.ts'
+import { RecentRefusal } from '../../../core/hosts/recentRefusal.ts'
 import { expandPath } from '../../../core/platform/paths.ts'
 import {
   splitEndpoint,
@@ -63,6 +64,7 @@ export class Destinations {
   readonly #deps: DestinationsDeps
   /** SSH connections by destination name. They stay open between backups. */
   readonly #hosts = new Map<string, Host>()
+  readonly #refusals = new Map<string, RecentRefusal>()
 
   constructor(deps: DestinationsDeps) {
     this.#deps = deps
@@ -80,9 +82,13 @@ export class Destinations {
     const { place: location } = this.find(name)
     const storage = this.#createStorage(location, this.#loadSecrets(name, location), name)
     if (location.kind === 's3') return storage
+    const refusal = this.#refusals.get(name) ?? new RecentRefusal('edit the destination and save it again')
+    this.#refusals.set(name, refusal)
+    refusal.throwIfRecent()
     try {
       await buffer(storage.read(MARKER_FILE, signal))
     } catch (error) {
+      refusal.record(error)
       if (!(error instanceof AppError) || error.code !== 'backup.notFound') throw error
       throw new AppError(
         'backup.destinationRefused',
@@ -185,6 +191,7 @@ export class Destinations {
   async #disconnect(name: string): Promise<void> {
     const host = this.#hosts.get(name)
     this.#hosts.delete(name)
+    this.#refusals.delete(name)
     await host?.close()
   }
 

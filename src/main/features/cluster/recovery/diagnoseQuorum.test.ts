@@ -37,14 +37,6 @@ const known: KnownNode[] = [1, 2, 3, 4].map((number) => ({
 }))
 const { signal } = new AbortController()
 const hostWith = (engine: Engine | AppError) => fakeHost({ engine, run: () => ({}) })
-/**
- * Makes the test fail if the code calls `host` instead of `hostUnlessRefused`. `host` would retry rejected
- * credentials on every poll.
- */
-const withoutLoginRetry = (links: ReturnType<typeof fakeNodeConnections>) => ({
-  ...links,
-  host: () => Promise.reject(new Error('a rejected login must not be retried')),
-})
 const read = (
   engine: Engine,
   nodes: Parameters<typeof fakeNodeConnections>[0],
@@ -54,7 +46,7 @@ const read = (
     {
       connection: { id: 'c1', name: 'lab' },
       engine,
-      nodeConnections: withoutLoginRetry(fakeNodeConnections(nodes, { known: seen })),
+      nodeConnections: fakeNodeConnections(nodes, { known: seen }),
       unlockKeys: { lastSwarm: () => 'swarm1' },
       backups: { list: async () => [] },
     },

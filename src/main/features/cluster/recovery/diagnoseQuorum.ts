@@ -21,7 +21,7 @@ import { isInconclusiveAuthFailure } from '../../../core/jobs/retryPolicy.ts'
 export interface RecoveryDeps {
   readonly connection: { readonly id: string; readonly name: string }
   readonly engine: Engine
-  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused' | 'known'>
+  readonly nodeConnections: Pick<NodeConnections, 'host' | 'known'>
   readonly unlockKeys: Pick<ClusterTools['unlockKeys'], 'lastSwarm'>
   readonly backups: Pick<ClusterTools['backups'], 'list'>
 }
@@ -249,7 +249,7 @@ const RESPONSE_TIMEOUT_MS = 5000
 
 /** Checks a manager's host, Docker daemon and swarm state. Throws only if the signal aborts. */
 export async function probeManager(
-  links: Pick<NodeConnections, 'hostUnlessRefused'>,
+  links: Pick<NodeConnections, 'host'>,
   connectionId: string,
   manager: ManagerRef,
   swarmId: string,
@@ -258,7 +258,7 @@ export async function probeManager(
   const deadline = withTimeout(signal, CONNECT_TIMEOUT_MS)
   try {
     // This check runs every few seconds, so it must not keep retrying credentials that the node has rejected.
-    const host = await links.hostUnlessRefused(connectionId, manager.nodeId, deadline)
+    const host = await links.host(connectionId, manager.nodeId, deadline)
     const engine = await host.engine(deadline)
     return { ...manager, ...(await readManagerStatus(engine, swarmId, deadline)) }
   } catch (error) {

@@ -73,7 +73,7 @@ describe('scheduled network tests', () => {
       store,
       getState: () => state,
       nodeConnections: {
-        hostUnlessRefused: async (_, nodeId) => {
+        host: async (_, nodeId) => {
           if (nodeId === 'n1') testCount += 1
           throw new Error('no link')
         },

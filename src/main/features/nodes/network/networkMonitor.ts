@@ -29,7 +29,7 @@ export interface NetworkMonitorDeps {
   readonly store: NetworkTestStore
   /** Returns the cached cluster state, or null if the cluster's connection is not open. Does not connect. */
   readonly getState: (connectionId: string) => ClusterState | null
-  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<NodeConnections, 'host'>
   /** Reports the node-to-node routes that have failed repeatedly, the latest overlay test and the moved nodes. */
   readonly reportBrokenRoutes: (
     connectionId: string,
@@ -219,7 +219,7 @@ export class NetworkMonitor {
     const addresses = latest?.addresses?.filter(({ nodeId }) => state?.nodes.has(nodeId))
     const options: NetworkTestOptions = {
       nodes,
-      host: (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
+      host: (nodeId, signal) => nodeConnections.host(connectionId, nodeId, signal),
       dataPathPort: state?.info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
       hasEncryptedNetwork: [...(state?.networks.values() ?? [])].some(({ encrypted }) => encrypted),
       isFull,

@@ -14,7 +14,7 @@ import type { SharedHistory } from '../sharedHistory/sharedHistory.ts'
 
 interface TemplateLibraryDeps {
   readonly clusters: Clusters
-  readonly nodeConnections: Pick<AllNodeConnections, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<AllNodeConnections, 'host'>
   readonly catalogs: Catalogs
   readonly revisions: Pick<RevisionTable, 'list'>
   readonly history: Pick<SharedHistory, 'sync'>
@@ -72,8 +72,7 @@ export const createTemplateLibrary = ({
   },
   readTarget: async (connectionId, stack, domain, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)
-    const nodeHost = (nodeId: string, each: AbortSignal) =>
-      nodeConnections.hostUnlessRefused(connectionId, nodeId, each)
+    const nodeHost = (nodeId: string, each: AbortSignal) => nodeConnections.host(connectionId, nodeId, each)
     return {
       nodes: [...state.nodes.values()],
       services: [...state.services.values()].filter((service) => service.stack !== stack),

@@ -72,7 +72,7 @@ async function openSwarm(source = 'data') {
           onChange: (listener: () => void) => (notify = listener),
         },
         nodeConnections: {
-          hostUnlessRefused: async (_: string, id: string) => {
+          host: async (_: string, id: string) => {
             if (!server.isReachable) throw new Error('unreachable')
             NodeID = id
             return { engine: async () => fake.engine, shell: async () => ({ run }) }

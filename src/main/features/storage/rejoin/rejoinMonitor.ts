@@ -24,7 +24,7 @@ import { isSameServer, readInstallation } from './serverIdentity.ts'
 
 interface RejoinMonitorDeps {
   readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'engine' | 'setDataFacts' | 'onChange'>
-  readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
+  readonly nodeConnections: Pick<NodeConnections, 'host'>
   readonly database: DatabaseSync
   readonly signal: AbortSignal
   readonly log: Log
@@ -69,7 +69,7 @@ export function createRejoinMonitor({ clusters, nodeConnections, database, signa
     readAt.set(node.id, Date.now())
     const deadline = withTimeout(signal, CHECK_TIMEOUT_MS)
     try {
-      const host = await nodeConnections.hostUnlessRefused(connectionId, node.id, deadline)
+      const host = await nodeConnections.host(connectionId, node.id, deadline)
       const installation = await readInstallation(host, node.id, deadline)
       if (installation === null) return
       const updated = update(connectionId, { id: node.id, installationIds: installation.ids })

@@ -5,6 +5,8 @@ import { isVersionBelow } from './compareVersions.ts'
 
 /** Null if the distribution has no such package. */
 export function getExtraModulesCommand({ os, kernel }: MachineFacts): string | null {
+  // Since 25.10, Ubuntu ships all modules in one package.
+  if (os.id === 'ubuntu' && !isVersionBelow(os.version, '25.10')) return null
   if ([os.id, ...os.like].includes('ubuntu')) return 'apt-get install -y linux-modules-extra-$(uname -r)'
   if (!['fedora', 'rhel'].includes(getOsFamily(os))) return null
   if (!kernel.includes('uek')) return 'dnf install -y kernel-modules-extra-$(uname -r)'

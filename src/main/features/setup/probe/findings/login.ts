@@ -1,7 +1,12 @@
 // Checks a server's SSH login, host key, operating system and root access.
 import { AppError, type ErrorCode } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
+import {
+  classifySudoError,
+  findSudoReason,
+  REQUIRETTY_HINT,
+  requiresTty,
+} from '../../../../core/hosts/sudoPassword.ts'
 import { blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
 const hostKeyCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -79,6 +84,8 @@ export function rootFinding(inspection: Inspection): Finding {
       'root',
       `${facts.login} can use sudo ${passwordState === null ? 'without a' : 'with a'} password`,
     )
+  if (requiresTty(sudoError))
+    return warning('root', `${facts.login} cannot become root: ${findSudoReason(sudoError)}`, REQUIRETTY_HINT)
   const isMissing = /not installed/.test(sudoError)
   const cause = isMissing
     ? 'sudo is not installed'

@@ -153,7 +153,7 @@ R=
 if [ "$(id -u)" = 0 ]; then report root root
 elif has sudo; then
   if refusal=$(sudo -n true 2>&1); then report root sudo; R='sudo -n'
-  else report root none; printf '%s\n' "$refusal" | head -n 1 | each sudo; fi
+  else report root none; printf '%s\n' "$refusal" | tail -n 1 | each sudo; fi
 else report root none; report sudo 'sudo is not installed'; fi
 
 for f in /etc/os-release /usr/lib/os-release; do

@@ -56,3 +56,11 @@ it('reports a missing or wrong sudo password', async () => {
     error: null,
   })
 })
+
+it('does not advise passwordless sudo if sudo requires a terminal', () => {
+  const sudoError = 'sudo: sorry, you must have a tty to run sudo'
+  expect(root({ ...loadInspection('rocky9').reading, sudoError })).toMatchObject({
+    text: `cloud cannot become root: ${sudoError}`,
+    remedies: [],
+  })
+})
