@@ -142,3 +142,20 @@ test('the last socket can close after a queued request has expired', async () =>
   expect(() => socket.emit('close')).not.toThrow()
   agent.destroy()
 })
+
+test('a request that is ended while it waits for a socket reports why', async () => {
+  const server = http.createServer(() => {})
+  const agent = await createAgent(server)
+  agent.maxSockets = 1
+  const send = (method: string) =>
+    http
+      .request({ agent, method })
+      .on('error', () => {})
+      .end()
+  send('POST')
+  const failure = once(send('GET'), 'error')
+  agent.setSilent(true)
+  expect(await failure).toMatchObject([{ code: 'link.lost' }])
+  agent.destroy()
+  server.close()
+})

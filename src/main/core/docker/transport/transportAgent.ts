@@ -15,6 +15,14 @@ declare module 'node:http' {
 /** Must return a socket synchronously. The socket may connect later. */
 export type Dial = () => Duplex
 
+/** Node does not expose why a queued request was destroyed. It may be in the queue of a lender. */
+const endReasons = new WeakMap<http.ClientRequest, AppError>()
+
+function endRequest(request: http.ClientRequest, reason: AppError): void {
+  endReasons.set(request, reason)
+  request.destroy(reason)
+}
+
 const QUEUE_CHECK_INTERVAL_MS = 200
 /** Timeout for a request that is waiting for a free socket. */
 const MAX_QUEUE_WAIT_MS = 8000
@@ -67,6 +75,10 @@ export class TransportAgent extends http.Agent {
       this.#activeRequests.delete(request)
       this.#pendingReads.delete(request)
     })
+    // If the response ends before this event, Node.js 24.14 frees the socket twice, and two requests then share it.
+    request.prependOnceListener('finish', () => {
+      if (request.destroyed) request.shouldKeepAlive = false
+    })
     request.prependOnceListener('response', (response) => {
       // docker-modem follows redirects without this agent, so a node could make this computer request any address.
       delete response.headers.location
@@ -108,7 +120,7 @@ export class TransportAgent extends http.Agent {
    * value.
    */
   setSilent(isSilent: boolean): void {
-    if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
+    if (isSilent) for (const request of this.#pendingReads) endRequest(request, createClosedError())
     for (const socket of this.#upgradedSockets) socket.emit('silent', isSilent)
   }
 
@@ -123,7 +135,7 @@ export class TransportAgent extends http.Agent {
 
   /** Fails all requests and upgraded streams, except for terminals, which show the outage to their user. */
   endRequests(reason: AppError): void {
-    for (const request of this.#activeRequests) request.destroy(reason)
+    for (const request of this.#activeRequests) endRequest(request, reason)
     for (const socket of this.#upgradedSockets)
       if (socket.listenerCount('silent') === 0) socket.destroy(reason)
   }
@@ -181,7 +193,7 @@ export class TransportAgent extends http.Agent {
       failRequest(
         request,
         isAborted
-          ? new DOMException('The operation was aborted.', 'AbortError')
+          ? (endReasons.get(request) ?? new DOMException('The operation was aborted.', 'AbortError'))
           : new AppError('timeout', busyMessage, { hint: busyHint }),
       )
     }
