@@ -63,5 +63,5 @@ export function describeDownNodes(tasks: readonly TaskPlacement[], nodes: Nodes)
 
 function withDockerMessage(reason: string, dockerMessage: string): string {
   const clause = reason.charAt(0).toLowerCase() + reason.slice(1)
-  return dockerMessage === '' ? clause : `${clause} (engine: ${dockerMessage})`
+  return reason.includes(dockerMessage) ? clause : `${clause} (engine: ${dockerMessage})`
 }

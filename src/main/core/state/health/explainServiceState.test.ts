@@ -154,13 +154,21 @@ describe('why a service is unhealthy', () => {
 })
 
 it('explains an illegal instruction with missing processor features', () => {
-  expect(remedyFor({ error: 'task: non-zero exit (132)', phase: 'failed', image: 'web:1' })).toContain('AVX')
+  expect(
+    remedyFor(
+      { error: 'task: non-zero exit (132)', phase: 'failed', image: 'web:1' },
+      { name: 'web', stack: null },
+    ),
+  ).toContain('AVX')
 })
 
 it('advises waiting if the pull limit was reached', () => {
-  expect(remedyFor({ error: 'toomanyrequests: Too Many Requests', phase: 'failed', image: 'web:1' })).toMatch(
-    /^Wait/,
-  )
+  expect(
+    remedyFor(
+      { error: 'toomanyrequests: Too Many Requests', phase: 'failed', image: 'web:1' },
+      { name: 'web', stack: null },
+    ),
+  ).toMatch(/^Wait/)
 })
 
 it('names the export that paused an update, after the task has recovered elsewhere', () => {
@@ -174,4 +182,18 @@ it('names the export that paused an update, after the task has recovered elsewhe
       remedy: expect.stringContaining('No NFS server yet?'),
     },
   )
+})
+
+it.each([
+  ["wget: bad address 'app'", true],
+  ["wget: bad address 'shop_app:8080'", true],
+  ['curl: (6) Could not resolve host: tasks.app', true],
+  ['dial tcp: lookup app on 127.0.0.11:53: no such host', true],
+  ['curl: (6) Could not resolve host: app.example.test', false],
+  ['Error: getaddrinfo ENOTFOUND db at /app/check.js', false],
+  ['curl: (7) Failed to connect to app port 80', false],
+])('recognizes a health check that needs its own name: %s', (output, isExplained) => {
+  const task = { error: 'unhealthy container', phase: 'failed', image: 'web:1' } as const
+  const remedy = remedyFor({ ...task, healthCheck: `exit 1: ${output}` }, { name: 'shop_app', stack: 'shop' })
+  expect(remedy?.includes('127.0.0.1') ?? false).toBe(isExplained)
 })

@@ -130,7 +130,7 @@ function describeCrashLoop(service: Service, tasks: readonly Task[], now: number
     return {
       plain: `Its command exits on its own (exit code 0), and Swarm restarts it: ${frequency}`,
       engine: null,
-      remedy: remedyFor(last),
+      remedy: remedyFor(last, service),
     }
   }
   const exitLabel = isUnhealthy(last) ? 'its health check fails' : formatExitCode(last)
@@ -138,7 +138,7 @@ function describeCrashLoop(service: Service, tasks: readonly Task[], now: number
     plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
     ...describeEvidence(last),
     ...findStaleVolume(last),
-    remedy: remedyFor(last),
+    remedy: remedyFor(last, service),
   }
 }
 
@@ -158,16 +158,16 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
   return newest === undefined ? null : describeFailure(newest, service, tasks, nodes)
 }
 
-function describeFailure(task: Task, { ports }: Service, tasks: readonly Task[], nodes: Nodes): Reason {
+function describeFailure(task: Task, service: Service, tasks: readonly Task[], nodes: Nodes): Reason {
   const [previous] = tasks
     .filter(({ containerId }) => containerId !== null)
     .sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1))
   const previousNode = previous?.nodeId === task.nodeId ? undefined : nodes.get(previous?.nodeId ?? '')
   const node = nodes.get(task.nodeId ?? '')?.hostname ?? null
   return {
-    plain: describeTaskFailure(task, { node, ports }),
+    plain: describeTaskFailure(task, { node, ports: service.ports }),
     ...describeEvidence(task),
-    remedy: missingPathRemedy(task, previousNode?.hostname) ?? remedyFor(task),
+    remedy: missingPathRemedy(task, previousNode?.hostname) ?? remedyFor(task, service),
     ...findStaleVolume(task),
     ...(lacksAddress(task) && { lacks: 'address' }),
     ...(mayLackCredentials(task) && { lacks: 'credentials' }),

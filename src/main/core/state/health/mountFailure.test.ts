@@ -32,7 +32,9 @@ describe('why a mount failed', () => {
     'failed to copy file info: lchown /var/lib/docker/volumes/web_data/_data: operation not permitted',
   ])('recognizes root_squash and recommends nocopy: %s', (error) => {
     expect(parseMountFailure(error)).toMatchObject({ outcome: 'not-writable', volume: 'web_data' })
-    expect(remedyFor({ error, phase: 'failed', image: 'web:1' })).toContain('nocopy')
+    expect(remedyFor({ error, phase: 'failed', image: 'web:1' }, { name: 'web', stack: null })).toContain(
+      'nocopy',
+    )
   })
 
   it('does not mistake a mount option for the cause', () => {

@@ -1,5 +1,5 @@
 // Translates the many different Docker errors for failed or rejected tasks into plain language.
-import type { PublishedPort } from '../../../../shared/model/swarm/service.ts'
+import type { PublishedPort, Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { parseMountFailure, mountRemedy } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
@@ -34,6 +34,21 @@ export function mayLackCredentials({ error, image }: Pick<Task, 'error' | 'image
   return registry !== 'docker.io' || !path.startsWith('library/')
 }
 
+const hasLeftoverInterface = (error: string): boolean => /creating vxlan interface: file exists/.test(error)
+
+/** The lookup errors of BusyBox, curl, GNU Wget, Go, Node.js, Java, glibc and musl. */
+const FAILED_LOOKUP =
+  /bad address|(?:not|n't|unable to|failed to) resolve|no such host|ENOTFOUND|EAI_AGAIN|UnknownHost|name or service not known|failure in name resolution/i
+
+type ServiceName = Pick<Service, 'name' | 'stack'>
+
+function failsToResolveItself(output: string, { name, stack }: ServiceName): boolean {
+  const alias = stack !== null && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
+  // A path stays one word, so that `/app/check.js` does not count as the host `app`.
+  const words = output.split(/[^\w./-]+/).map((word) => word.replace(/^tasks\./, ''))
+  return FAILED_LOOKUP.test(output) && (words.includes(name) || words.includes(alias))
+}
+
 /** A task that exits this soon after its creation counts as failing at startup. */
 const EARLY_EXIT_MS = 15_000
 
@@ -61,6 +76,7 @@ function describeKnownError(task: Task, onNode: string, ports: FailureContext['p
       ? `The image cannot be pulled: ${image}`
       : `The image ${image} cannot be pulled${onNode}: ${cause}`
   }
+  if (hasLeftoverInterface(error)) return `A leftover VXLAN interface blocks the service’s network${onNode}`
   if (lacksAddress(task)) return 'A network of the service may have no free addresses'
   if (isPoolOverlapError(error)) return `The service’s network overlaps a local Docker network${onNode}`
 
@@ -192,11 +208,18 @@ export function missingPathRemedy(
 }
 
 /** What to do about a failure, in one or two sentences. Undefined if the error does not reveal a fix. */
-export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'image'>): string | undefined {
+export function remedyFor(
+  task: Pick<Task, 'error' | 'phase' | 'image' | 'healthCheck'>,
+  service: ServiceName,
+): string | undefined {
   const error = task.error ?? ''
   if (task.phase === 'complete') {
     return 'Give the service a command that keeps running. If it should run only once, create a job, or set its restart condition to “on-failure”.'
   }
+  if (failsToResolveItself(task.healthCheck ?? '', service))
+    return 'The health check looks up the service’s own name, but Swarm publishes that name only after a task is healthy. Check 127.0.0.1 instead, without depending on other replicas.'
+  if (hasLeftoverInterface(error))
+    return 'On that node, run “ip link show type vxlan”, and delete the vx- interface with “ip link delete NAME”. Or reboot the node. Restarting Docker does not help.'
   if (error === PROBABLY_UNHEALTHY)
     return 'Swarmdeck could not inspect the container to confirm this. If the service should run only once, disable its health check.'
   if (mayLackCredentials(task))
