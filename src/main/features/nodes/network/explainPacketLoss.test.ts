@@ -25,7 +25,7 @@ it('offers to open the port to each blocked node, never to their subnet', () => 
   const [cause] = explainLosses(routes, new Map([['n9', snapshots]]))
   expect(cause).toMatchObject({
     reason:
-      'A firewall rule (iptables) on node9 drops TCP 7946. node9 did not respond to node1. Traffic in the opposite direction gets through.',
+      'A firewall rule (iptables) on node9 drops TCP 7946. node9 (10.0.0.9) did not respond to node1. Traffic in the opposite direction gets through.',
     rule: '-P INPUT DROP',
     place: 'node9, table filter, chain INPUT',
     remedies: [

@@ -125,10 +125,10 @@ function describePacketLoss(route: FailedRoute, found: BlockedRoute | null, rule
   const label = formatTraffic(toTrafficLabel(route))
   const symptom =
     proto !== 'tcp'
-      ? `${sent} packets were sent from ${from.name}, but none arrived.`
+      ? `${sent} packets were sent from ${from.name} to ${to.address}, but none arrived.`
       : isRefused
-        ? `${to.name} refused the connection from ${from.name}.`
-        : `${to.name} did not respond to ${from.name}.`
+        ? `${to.name} (${to.address}) refused the connection from ${from.name}.`
+        : `${to.name} (${to.address}) did not respond to ${from.name}.`
   const reverseNote = reverseWorks ? ' Traffic in the opposite direction gets through.' : ''
   return `${describeCause(route, found, rules, label)} ${symptom}${reverseNote}`
 }

@@ -1,5 +1,6 @@
 // Tests connectivity between servers before they form or join a swarm. No listener is started; the receiver's
 // kernel counters show whether a packet or connection arrived.
+import { isLanAddress } from '../../../../shared/network/addresses.ts'
 import type { ReachPort, ReachProbe, Remedy } from '../../../../shared/model/setup/machineCheck.ts'
 import type { MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -101,11 +102,15 @@ export async function probeServers(
     const fixes = servers.flatMap(
       (server) => buildServerFix(server, blocked.get(server.id) ?? [], swarm) ?? [],
     )
-    for (const route of routes)
-      onProbe({
-        ...emptyProbe(route),
-        ...toProbeOutcome(route, results.get(route), causes.get(route), fixes),
-      })
+    for (const pair of Map.groupBy(routes, ({ from, to }) => `${from} ${to}`).values()) {
+      const isCutOff = pair.every((route) => causes.get(route)?.blocked === null)
+      for (const route of pair)
+        onProbe({
+          ...emptyProbe(route),
+          ...toProbeOutcome(route, results.get(route), causes.get(route), fixes),
+          ...(isCutOff && isLanAddress(route.address) && { reason: describeUnusableAddress(route) }),
+        })
+    }
   } finally {
     controller.abort(new Error('The test has ended.'))
   }
@@ -155,6 +160,10 @@ const toPortConflict = ({ target, port, proto }: ServerRoute, holder: string): P
   holder,
   reason: `${holder} on ${target.name} is already using ${port}/${proto}, which Swarm needs. Stop that process or move it to another port.`,
 })
+
+/** From the servers, separate NATs and a firewall that blocks everything look the same. */
+const describeUnusableAddress = ({ source, target }: ServerRoute): string =>
+  `${source.name} cannot reach ${target.name} at its private address, ${target.address}, on any swarm port. To join servers behind separate NATs, connect them with a VPN first. If they share a network, check their firewalls and cloud security groups.`
 
 /** Whether only Swarmdeck's port restriction blocks the route. Setup allows the sender before it joins. */
 const isAllowedBySetup = ({ target }: ServerRoute, cause: PacketLossCause | undefined): boolean =>

@@ -18,10 +18,11 @@ else with=; fi
 limit() { if command -v timeout >/dev/null; then timeout 3 "$@"; else "$@"; fi; }
 one() {
   if [ $with = bash ]; then
-    limit bash -c 'a=$EPOCHREALTIME
-if exec 3<>"/dev/tcp/$0/$1"; then r=open; else r=refused; fi
+    out=$(limit bash -c 'a=$EPOCHREALTIME r=refused
+exec 3<>"/dev/tcp/$0/$1" && r=open
 b=$EPOCHREALTIME
-echo "$r $0 $((${'$'}{b/./} - ${'$'}{a/./}))"' "$2" "$1" 2>/dev/null </dev/null
+echo "$r $0 $((${'$'}{b/./} - ${'$'}{a/./}))"' "$2" "$1" 2>&1 </dev/null)
+    case $out in open*) echo "$out";; *"Connection refused"*) echo "$out" | tail -n 1;; esac
   else
     python3 -c 'import socket, sys, time
 a = time.monotonic()

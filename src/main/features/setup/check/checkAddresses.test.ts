@@ -97,6 +97,7 @@ describe('the only manager', () => {
   it.each([
     ['is unchanged', '10.0.0.1', '10.0.0.1', [], false, undefined],
     ['has a new address', '10.0.0.51', '10.0.0.1', [], false, 'blocking'],
+    ['advertises a loopback address', '10.0.0.1', '127.0.0.1', [], false, 'blocking'],
     ['may be behind NAT', '192.168.1.5', '10.0.0.1', [], false, 'warning'],
     ['is reached by a worker at a floating address', '10.0.0.51', '10.0.0.1', [worker], false, undefined],
     ['needs a worker to update its Raft address', '10.0.0.51', '10.0.0.51', [], false, 'warning'],

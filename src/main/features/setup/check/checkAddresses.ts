@@ -1,4 +1,5 @@
 // Finds changed addresses and cloned servers before servers are added to an existing swarm.
+import { explainLoopbackAddress } from '../../../../shared/swarm/loopbackAddress.ts'
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { hostOf, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
@@ -36,6 +37,9 @@ export async function checkManagerAddress(
   const [manager, ...otherManagers] = nodes.filter((node) => node.manager !== null)
   if (manager?.id !== connected.nodeId || otherManagers.length > 0) return null
   const name = manager.hostname
+  const loopback = explainLoopbackAddress(connected.nodeAddress)
+  if (loopback !== null)
+    return blocking('managerAddress', `The manager ${name} advertises ${connected.nodeAddress}`, loopback)
   const hasWorker = nodes.some(
     ({ id, state }) => id !== manager.id && state === 'ready' && !addedNodeIds.has(id),
   )

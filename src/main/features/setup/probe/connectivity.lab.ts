@@ -51,6 +51,19 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
     }
   })
 
+  it('name a private address that has no route, and advise a VPN', async () => {
+    const route = (verb: string) =>
+      lab.exec('node2', 'ip', 'route', verb, 'unreachable', lab.address('node1'))
+    await route('add')
+    const all = await probeAll(machines()).finally(() => route('del'))
+    const reasons = all
+      .filter(({ from, to }) => from === 'node2' && to === 'node1')
+      .map(({ reason }) => reason)
+    expect(reasons).toEqual(Array(4).fill(expect.stringMatching(`${lab.address('node1')}.*VPN`)))
+    // UDP still arrives in the other direction.
+    expect(all.filter(({ reason }) => /VPN|refused/.test(reason))).toHaveLength(4)
+  })
+
   it('find and fix iptables rules on the sending or receiving host', async () => {
     const drop = ['-p', 'udp', '-s', lab.address('node3'), '--dport', '4789', '-j', 'DROP']
     await lab.exec('node5', 'iptables', '-I', 'INPUT', ...drop)

@@ -85,6 +85,11 @@ describe('with open swarm ports', () => {
     expect(screen.getByText('Do not add a manager yet')).toBeVisible()
   })
 
+  it('says that no server can join through a loopback address', async () => {
+    renderDialog({ open: node1 }, { 'swarm.details': () => details({ joinAddress: '127.0.0.1:2377' }) })
+    expect(await screen.findByText(/created with the loopback address 127.0.0.1\./)).toBeVisible()
+  })
+
   it('does not reveal the token on a read-only connection', async () => {
     const view = renderDialog({ open: node1 }, {}, { connection: connection({ readOnly: true }) })
     await press('Show the token')

@@ -1,5 +1,6 @@
 // Warns that a join would fail or cause harm, because the swarm has an outdated address of a manager.
 import type { SwarmDetails } from '../../../../shared/model/swarm/swarm.ts'
+import { explainLoopbackAddress } from '../../../../shared/swarm/loopbackAddress.ts'
 import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 
@@ -8,6 +9,13 @@ interface WarningProps {
 }
 
 export function GoneAddressWarning({ details }: WarningProps) {
+  const loopback = explainLoopbackAddress(details?.joinAddress.replaceAll(/^\[|\]?:\d+$/g, '') ?? '')
+  if (loopback !== null)
+    return (
+      <StatusLabel status="bad" wrap>
+        {loopback}
+      </StatusLabel>
+    )
   if (!details?.goneAddress) return null
   return (
     <StatusLabel status="bad" wrap>
