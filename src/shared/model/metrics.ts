@@ -22,6 +22,8 @@ export const nodeMetrics = z.object({
   /** Usage of the file system that holds Docker's data. */
   diskUsed: bytes.nullable(),
   diskTotal: bytes.nullable(),
+  /** The share of its inodes that is used. Absent if unknown or unlimited. */
+  inodePercent: z.number().optional(),
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
   /**

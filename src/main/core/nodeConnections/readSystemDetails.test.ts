@@ -95,6 +95,18 @@ describe('readSystemDetails', () => {
     expect(machine).toMatchObject({ certificate: null, kernel: '6.1.0', uptimeSeconds: 3600.25 })
     expect(machine.notes).toEqual(['Certificate: ops@n cannot run commands as root: sudo is not installed.'])
   })
+  it.each([true, false])('measures a closed data directory as root, or says why not: %s', async (hasSudo) => {
+    const run = (script: string, asRoot: boolean) => {
+      if (!script.startsWith('df ')) return asRoot ? { stdout: pem } : { stdout: 'kernel:6.1' }
+      if (!hasSudo) throw new AppError('host.rootNeeded', 'sudo needs a password.')
+      return { stdout: asRoot ? 'Filesystem\n/dev/sdb 10 9 1 90% /data\n' : '' }
+    }
+    expect(await readSystemDetails(fakeHost({ engine: engine.engine, run }), never)).toMatchObject(
+      hasSudo
+        ? { disk: { freeBytes: 1024 }, notes: [] }
+        : { disk: null, notes: ['Disk: sudo needs a password.'] },
+    )
+  })
   it('returns the shell’s details while Docker is down', async () => {
     const host = fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.'), run: shellOf })
     const machine = await readSystemDetails(host, never)

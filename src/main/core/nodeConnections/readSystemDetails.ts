@@ -60,6 +60,11 @@ export async function readSystemDetails(host: Host, signal: AbortSignal): Promis
         ? parseSimulatedFacts(await host.simulated('counters', signal))
         : null,
   )
+  // A directory above Docker's may be closed to the login.
+  const disk =
+    shell && facts?.disk === null
+      ? await attempt('Disk', () => readDiskAsRoot(shell, rootDir, signal))
+      : facts?.disk
   const certificate =
     shell && (await attempt('Certificate', () => readNodeCertificate(shell, rootDir, signal)))
   return {
@@ -68,7 +73,7 @@ export async function readSystemDetails(host: Host, signal: AbortSignal): Promis
     ipvs: facts?.ipvs ?? null,
     storageDriver: info?.Driver || null,
     dockerRootDir: info?.DockerRootDir || null,
-    disk: facts?.disk ?? null,
+    disk: disk ?? null,
     ...(info !== null && usesContainerdStore(info) && facts?.imageStore
       ? { imageStore: facts.imageStore }
       : {}),
@@ -80,6 +85,11 @@ export async function readSystemDetails(host: Host, signal: AbortSignal): Promis
         : null,
     notes,
   }
+}
+
+async function readDiskAsRoot(shell: Shell, dir: string, signal: AbortSignal): Promise<NodeMachine['disk']> {
+  const output = await shell.runOrThrow(`df -Pk ${shellQuote(dir)}`, { signal, asRoot: true })
+  return parseDockerDisks(output.split('\n')[1] ?? '', '').disk
 }
 
 async function readInfoAndClockOffset(

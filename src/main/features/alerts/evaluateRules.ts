@@ -1,4 +1,5 @@
 // Evaluates the alert rules against a snapshot of a cluster.
+import { isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
 import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { assertNever } from '../../../shared/errors.ts'
@@ -250,6 +251,7 @@ function observeUsage(
 ): FailingCheck[] {
   const describeUrgency = (id: string): string | null => {
     const node = metric === 'disk' ? metrics?.nodes.find(({ nodeId }) => nodeId === id) : undefined
+    if (node && isLimitedByInodes(node)) return 'it has too many files, and is running out of inodes'
     if (node?.diskTotal) return `${formatPreciseBytes(node.diskTotal - (node.diskUsed ?? 0))} is free`
     return rule.minutes === 0 ? null : `it has been above ${over}% for at least ${rule.minutes} min`
   }

@@ -1,3 +1,4 @@
+import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -28,9 +29,7 @@ export function createUsageLookup(
       // Ignore the metrics of a node that is down, because they are out of date.
       if (node === undefined || !isFresh(node.at) || nodes.get(id)?.state !== 'ready') return null
       if (metric === 'cpu') return node.cpuPercent
-      return metric === 'memory'
-        ? toPercent(node.memoryUsed, node.memoryTotal)
-        : toPercent(node.diskUsed, node.diskTotal)
+      return metric === 'memory' ? toPercent(node.memoryUsed, node.memoryTotal) : getDiskPercent(node)
     }
     if (metrics === null || metric === 'disk' || !isFresh(metrics.at)) return null
     return highestUsage(metrics.tasks, services, nodes)[metric].get(id) ?? null

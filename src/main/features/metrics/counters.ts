@@ -18,6 +18,7 @@ export interface HostCounters {
   readonly swapTotal: number | null
   readonly diskUsed: number | null
   readonly diskTotal: number | null
+  readonly inodePercent?: number
   readonly networkReceived: number | null
   readonly networkSent: number | null
   readonly pressure: { readonly cpu: number; readonly memory: number; readonly io: number } | null

@@ -1,4 +1,5 @@
 // Finds a cluster's fullest disk, for the cluster list.
+import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
 import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
 import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -11,10 +12,10 @@ export function fullestDisk(
   state: Pick<ClusterState, 'nodes'>,
 ): FullestDisk | null {
   let fullest: FullestDisk | null = null
-  for (const { nodeId, at, diskUsed, diskTotal } of nodes) {
+  for (const { nodeId, at, ...disk } of nodes) {
     const node = state.nodes.get(nodeId)?.hostname
-    if (node === undefined || diskUsed === null || !diskTotal) continue
-    const percent = (100 * diskUsed) / diskTotal
+    const percent = getDiskPercent(disk)
+    if (node === undefined || percent === null) continue
     if (fullest === null || percent > fullest.percent) fullest = { node, percent, at }
   }
   return fullest

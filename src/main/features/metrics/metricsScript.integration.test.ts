@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ReaderOutput } from './parseMetricsOutput.ts'
-import { readerScript } from './metricsScript.ts'
+import { buildDiskScript, readerScript } from './metricsScript.ts'
 import { isLinux } from '../../../testing/platform/needs.ts'
 
 let folder = ''
@@ -35,7 +35,7 @@ function runReader(
   const bin = join(folder, 'bin')
   mkdirSync(bin, { recursive: true })
   symlinkSync(find(awk) ?? '', join(bin, 'awk'))
-  const script = readerScript(folder, false).replaceAll(/\/(proc|sys)\//g, `${folder}/$1/`)
+  const script = readerScript(buildDiskScript(folder, false)).replaceAll(/\/(proc|sys)\//g, `${folder}/$1/`)
   const stdout = execFileSync('sh', ['-c', script], {
     encoding: 'utf8',
     input: `${commands.join('\n')}\n`,

@@ -1,5 +1,5 @@
-// The long-running awk program that reads counters on a node. It spawns only df (once a minute), writes no
-// files, and exits when stdin closes. Works with mawk, gawk and BusyBox, and with cgroup v1 and v2.
+// The long-running awk program that reads counters on a node. It spawns processes only for the disks, writes
+// no files, and exits when stdin closes. Works with mawk, gawk and BusyBox, and with cgroup v1 and v2.
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
 
@@ -18,7 +18,7 @@ import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
  *     m total available swapTotal swapFree (KiB)
  *     n received sent
  *     p cpu memory io
- *     d total free (KiB), for each directory
+ *     d total free (KiB) inodes freeInodes, for each directory; only `d` if it cannot be measured
  *     N cpu (µs) memory limit periods throttledPeriods oomKills read written received sent
  *     N ?           container N is gone
  *     ? where       the containers' cgroups were not found
@@ -112,10 +112,7 @@ function container(n,   line, part, got, cpu, used, cache, net, pid) {
   net = at[n, "net"] == "" ? "" : traffic(at[n, "net"], 0); if (net == "") { at[n, "net"] = ""; net = "- -" }
   printf "%s %s %s %s %s %s %s %s %s\n", n, known(cpu), known(used), most[n], known(got["nr_periods"]), known(got["nr_throttled"]), known(value(at[n, "oom"], "oom_kill")), disk(at[n, "io"]), net
 }
-function space(   line, part) {
-  while ((df | getline line) > 0) if (match(line, / [0-9]+ +[0-9]+ +-?[0-9]+ +[0-9]+% /)) { split(substr(line, RSTART), part, " "); print "d", part[1], part[3] }
-  close(df)
-}
+function space(   line) { while ((df | getline line) > 0) print line; close(df) }
 function reading(   part, n, net) {
   split(first("/proc/uptime") " " first("/proc/loadavg"), part, " "); print "t", part[1], part[3], part[4], part[5]
   print "c" ticks()
@@ -124,7 +121,7 @@ function reading(   part, n, net) {
   print "p", pressure("/proc/pressure/cpu"), pressure("/proc/pressure/memory"), pressure("/proc/pressure/io")
   for (n in watched) container(n)
 }
-BEGIN { root = "/sys/fs/cgroup"; df = "df -Pk \"$swarmdeck_root\" \"$swarmdeck_images\" 2>/dev/null"; n = split(cards, names, " "); for (i = 1; i <= n; i++) card[names[i]] = 1 }
+BEGIN { root = "/sys/fs/cgroup"; df = ENVIRON["swarmdeck_disks"]; n = split(cards, names, " "); for (i = 1; i <= n; i++) card[names[i]] = 1 }
 $1 == "+" { if (!learned) learned = learn($4, $3); if (learned) watch($2, $3); else print "? where" }
 $1 == "-" { delete watched[$2] }
 $1 == "d" { space() }
@@ -138,13 +135,9 @@ const packed = program.trim().replaceAll(/\n\s*/g, '\n')
  * The shell script that starts the program. It first prints the hostname and kernel version.
  * Network traffic is summed over the interfaces that are backed by a device. If there are none, as in a container,
  * the eth* and en* interfaces are used.
- * @param rootDir Docker's data root
  */
-export const readerScript = (rootDir: string, hasContainerdStore: boolean): string => `
-swarmdeck_root=${shellQuote(rootDir)}
-${containerdRootFunction}
-swarmdeck_images=${hasContainerdStore ? '$(containerd_root)' : ''}
-export swarmdeck_root swarmdeck_images="\${swarmdeck_images:-$swarmdeck_root}"
+export const readerScript = (diskScript: string): string => `
+export swarmdeck_disks=${shellQuote(diskScript)}
 echo "machine $(uname -n) $(uname -r)"
 n=
 for i in /sys/class/net/*/device; do [ -e "$i" ] && { i=\${i%/device}; n="$n \${i##*/}"; }; done
@@ -153,3 +146,15 @@ command -v awk >/dev/null || { echo 'awk is not installed' >&2; exit 127; }
 a=awk
 case $(awk -W version 2>&1 </dev/null) in mawk*) a='awk -W interactive';; esac
 exec $a -v "cards=$n" ${shellQuote(packed)}`
+
+const configuredRootDir = String.raw`"$(sed -n 's/.*"data-root"[^"]*"\([^"]*\)".*/\1/p' /etc/docker/daemon.json 2>/dev/null | grep . || echo /var/lib/docker)"`
+
+/**
+ * Prints a `d` line for Docker's directory, and then one for containerd's.
+ * @param rootDir Docker's data root, or null if Docker is down
+ */
+export const buildDiskScript = (rootDir: string | null, hasContainerdStore: boolean): string => String.raw`
+${hasContainerdStore ? containerdRootFunction : ''}
+for d in ${rootDir === null ? configuredRootDir : shellQuote(rootDir)} ${hasContainerdStore ? '"$(containerd_root)"' : ''}; do
+  [ -z "$d" ] || echo d $({ df -Pk "$d" && df -Pi "$d"; } 2>/dev/null | sed -nE 's/.* ([0-9]+) +[0-9]+ +(-?[0-9]+) +([0-9]+%|-) .*/\1 \2/p')
+done`

@@ -30,6 +30,7 @@ export function computeNodeMetrics(nodeId: string, { before, now }: ReadingPair)
     swapTotal: machine.swapTotal,
     diskUsed: machine.diskUsed,
     diskTotal: machine.diskTotal,
+    inodePercent: machine.inodePercent,
     networkIn: rateOf('networkReceived'),
     networkOut: rateOf('networkSent'),
     pressure: machine.pressure,

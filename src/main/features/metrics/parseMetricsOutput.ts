@@ -1,13 +1,26 @@
 // Parses one response of the reader script. See metricsScript.ts for the format.
+import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
 import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
 import type { TaskContainer } from './nodeMetricsReader.ts'
 
 /** Returns the key that identifies a container's line in the script output. */
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
+type DiskCounters = Pick<HostCounters, 'diskUsed' | 'diskTotal' | 'inodePercent'>
+
+function toDiskCounters([total, free, inodes, freeInodes]: ReadonlyArray<
+  number | null
+>): DiskCounters | null {
+  if (!total || typeof free !== 'number') return null
+  const space = { diskUsed: (total - free) * 1024, diskTotal: total * 1024 }
+  // Some file systems, such as Btrfs, have no limit, and report 0 inodes.
+  if (!inodes || typeof freeInodes !== 'number' || freeInodes > inodes) return space
+  return { ...space, inodePercent: Math.floor((100 * (inodes - freeInodes)) / inodes) }
+}
+
 export class ReaderOutput {
-  /** The space on the fullest disk, in KiB. Null if this response does not include it. */
-  disk: { readonly total: number; readonly free: number } | null = null
+  /** Docker's disk, and then containerd's. An entry is null if that disk could not be measured. */
+  readonly disks: Array<DiskCounters | null> = []
   /** Whether the script could locate the containers' cgroups. */
   findsContainers = true
   readonly #lines = new Map<string, string>()
@@ -19,12 +32,14 @@ export class ReaderOutput {
     if (key === '.') return false
     if (key === '?') this.findsContainers = false
     else this.#lines.set(key, line)
-    if (key === 'd') {
-      const [total, free] = this.#numbers('d')
-      const minFreeRatio = this.disk === null ? Infinity : this.disk.free / this.disk.total
-      if (total && typeof free === 'number' && free / total < minFreeRatio) this.disk = { total, free }
-    }
+    if (key === 'd') this.disks.push(toDiskCounters(this.#numbers('d')))
     return true
+  }
+
+  /** The fullest disk. Null if Docker's own disk is unknown, because the other one says nothing about it. */
+  get disk(): DiskCounters | null {
+    const [data = null, images = null] = this.disks
+    return data && images && (getDiskPercent(images) ?? 0) > (getDiskPercent(data) ?? 0) ? images : data
   }
 
   /** @param disk the most recent disk usage, which may be from an earlier response */
@@ -89,8 +104,7 @@ export class ReaderOutput {
       memoryTotal: total ?? null,
       swapUsed: subtract(swapTotal, swapFree),
       swapTotal: swapTotal ?? null,
-      diskUsed: disk === null ? null : (disk.total - disk.free) * 1024,
-      diskTotal: disk === null ? null : disk.total * 1024,
+      ...(disk ?? { diskUsed: null, diskTotal: null }),
       networkReceived,
       networkSent,
       pressure:

@@ -1,4 +1,5 @@
 // Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
+import { getDiskPercent, isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { DiskDetails } from '../../core/state/health/fullDisk.ts'
@@ -58,9 +59,11 @@ export class PressureMonitor {
       this.#startTimes.set(key, since)
       if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left, ...details })
     }
-    for (const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } of nodes) {
-      check('diskFull', nodeId, percentUsed(diskUsed, diskTotal), left(diskUsed, diskTotal), {
+    for (const node of nodes) {
+      const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } = node
+      check('diskFull', nodeId, getDiskPercent(node) ?? 0, left(diskUsed, diskTotal), {
         usedBytes: diskUsed ?? 0,
+        ...(isLimitedByInodes(node) && { lacksInodes: true }),
       })
       check('memoryFull', nodeId, percentUsed(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))
     }

@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { driverStatus, usesContainerdStore } from '../../core/hosts/dockerDisks.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
+import { runAsRootIfPossible } from '../../core/hosts/runAsRootIfPossible.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { readInfo } from '../../core/docker/api/system.ts'
 import { inspectContainer } from '../../core/docker/api/containers.ts'
@@ -12,10 +13,12 @@ import type { Reading } from './counters.ts'
 import { readContainerStats } from './dockerStatsReader.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { ReaderOutput } from './parseMetricsOutput.ts'
-import { readerScript } from './metricsScript.ts'
+import { buildDiskScript, readerScript } from './metricsScript.ts'
 
 /** Free space changes slowly, and each check spawns df. */
 const DISK_INTERVAL_MS = 60_000
+/** sudo logs every use. */
+const ROOT_DISK_INTERVAL_MS = 3 * 60_000
 
 const infoRecord = z.object({
   Name: text,
@@ -37,8 +40,8 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
     return toAppError(error, 'Querying Docker')
   })
   const isUp = !(info instanceof AppError)
-  const rootDir = (isUp && info.DockerRootDir) || '/var/lib/docker'
-  const session = new ScriptSession(shell, readerScript(rootDir, isUp && usesContainerdStore(info)))
+  const diskScript = buildDiskScript((isUp && info.DockerRootDir) || null, isUp && usesContainerdStore(info))
+  const session = new ScriptSession(shell, readerScript(diskScript))
   try {
     const [, name, kernel] = (await session.readLine(signal)).split(' ')
     // The Docker socket may belong to another host or a VM. In that case, the shell would report metrics for
@@ -48,7 +51,7 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
         'nodeLink.otherMachine',
         `The shell at ${host.address} is on the machine ${name}, but Docker runs on a different machine (${info.Name}).`,
       )
-    return new ShellReader(session, host)
+    return new ShellReader(session, host, diskScript)
   } catch (error) {
     session.close()
     throw error
@@ -63,6 +66,7 @@ async function infoOf(host: Host, signal: AbortSignal): Promise<z.infer<typeof i
 class ShellReader implements Reader {
   readonly #session: ScriptSession
   readonly #host: Host
+  readonly #diskScript: string
   /** Maps each container ID to the short number that identifies the container in the reader script. */
   readonly #containerNumbers = new Map<string, number>()
   /**
@@ -71,12 +75,13 @@ class ShellReader implements Reader {
    */
   #hasLocatedCgroups: boolean | 'never' = false
   #lastContainerNumber = 0
-  #diskReadAt = -Infinity
+  #diskDueAt = 0
   #disk: ReaderOutput['disk'] = null
 
-  constructor(session: ScriptSession, host: Host) {
+  constructor(session: ScriptSession, host: Host, diskScript: string) {
     this.#session = session
     this.#host = host
+    this.#diskScript = diskScript
   }
 
   async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading> {
@@ -86,14 +91,16 @@ class ShellReader implements Reader {
       partialError = toAppError(error, 'Inspecting the containers')
       return new Array<string>()
     })
-    if (performance.now() - this.#diskReadAt >= DISK_INTERVAL_MS) {
-      this.#diskReadAt = performance.now()
-      commands.push('d')
-    }
+    const isDiskDue = performance.now() >= this.#diskDueAt
+    if (isDiskDue) commands.push('d')
     const response = new ReaderOutput()
     this.#session.send([...commands, 't'])
     while (response.addLine(await this.#session.readLine(signal)));
-    this.#disk = response.disk ?? this.#disk
+    if (isDiskDue) {
+      const needsRoot = response.disks.includes(null)
+      this.#diskDueAt = performance.now() + (needsRoot ? ROOT_DISK_INTERVAL_MS : DISK_INTERVAL_MS)
+      this.#disk = (needsRoot ? await this.#readDiskAsRoot(signal) : null) ?? response.disk
+    }
     if (!response.findsContainers) this.#hasLocatedCgroups = 'never'
     const reading = response.reading(
       Date.now(),
@@ -116,6 +123,14 @@ class ShellReader implements Reader {
 
   close(): void {
     this.#session.close()
+  }
+
+  /** A directory above Docker's may be closed to the login. A failure must not cost the other metrics. */
+  async #readDiskAsRoot(signal: AbortSignal): Promise<ReaderOutput['disk']> {
+    const result = await runAsRootIfPossible(this.#host, this.#diskScript, signal).catch(() => null)
+    const output = new ReaderOutput()
+    for (const line of result?.stdout.split('\n') ?? []) output.addLine(line)
+    return output.disk
   }
 
   /** The commands that make the script track new containers and drop removed ones. */

@@ -1,4 +1,5 @@
 // Table cells for metrics. Each cell has its own subscription, so new metrics do not rerender the whole table.
+import { isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
 import type { ReactNode } from 'react'
 import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
@@ -86,7 +87,7 @@ export function NodeUsage({ nodeId, of: metric, warnAt, trend = false }: NodeUsa
   const age = useMetricAge(metrics, node?.at ?? null)
   const percent = node === undefined ? null : nodePercent(node, metric)
   if (node === undefined || percent === null)
-    return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+    return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics, metric)} />
   const level = age === null ? getUsageLevel(percent, warnAt) : undefined
   return (
     <span className={classes.share}>
@@ -107,7 +108,7 @@ export function NodeUsage({ nodeId, of: metric, warnAt, trend = false }: NodeUsa
       </span>
       {metric === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
         <span className={classes.free} data-level={level}>
-          {formatBytes(node.diskTotal - node.diskUsed)} free
+          {isLimitedByInodes(node) ? 'of inodes' : `${formatBytes(node.diskTotal - node.diskUsed)} free`}
         </span>
       )}
     </span>

@@ -1,4 +1,5 @@
 // Formats metrics for tables, and explains missing values.
+import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
 import type { NodeMetrics, ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { LiveMetrics } from '../../api/useMetrics.ts'
 import { percentOf } from '../../api/metricsStore.ts'
@@ -27,9 +28,7 @@ type Usage = Pick<ServiceMetrics, 'cpuPercent' | 'memoryUsed' | 'diskRead' | 'di
 /** Returns a node's CPU, memory or disk usage as a percentage from 0 to 100. */
 export function nodePercent(node: NodeMetrics, metric: 'cpu' | 'memory' | 'disk'): number | null {
   if (metric === 'cpu') return node.cpuPercent
-  return metric === 'memory'
-    ? percentOf(node.memoryUsed, node.memoryTotal)
-    : percentOf(node.diskUsed, node.diskTotal)
+  return metric === 'memory' ? percentOf(node.memoryUsed, node.memoryTotal) : getDiskPercent(node)
 }
 
 /** The resource usage of a service, stack or task. */
@@ -68,9 +67,15 @@ function sum(values: readonly (number | null)[]): number | null {
   return known.length === 0 ? null : known.reduce((total, value) => total + value, 0)
 }
 
-export function explainMissingNodeMetrics(nodeId: string, metrics: LiveMetrics): string {
+export function explainMissingNodeMetrics(
+  nodeId: string,
+  metrics: LiveMetrics,
+  metric?: 'cpu' | 'memory' | 'disk',
+): string {
   const error = metrics.missing.get(nodeId)
   if (error !== undefined) return `${error.message} ${error.hint}`
+  if (metrics.nodes.get(nodeId)?.diskTotal === null && metric === 'disk')
+    return 'This login cannot read Docker’s data directory. Connect as root, or with passwordless sudo.'
   return (
     explainNoReading(metrics) ??
     'Docker does not report this metric. It is available for nodes connected over SSH.'

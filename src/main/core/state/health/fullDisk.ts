@@ -17,6 +17,8 @@ export interface DiskContents {
 
 export interface DiskDetails {
   readonly usedBytes?: number
+  /** True if the number of files is the limit, not their size. */
+  readonly lacksInodes?: boolean
   /** Set once the disk has been measured. `fullInMs` is set if the disk will be full within a day. */
   readonly disk?: DiskContents & { readonly fullInMs: number | null }
 }
@@ -55,6 +57,13 @@ export function describeFullDisk(
   pressure: DiskDetails & { readonly id: string; readonly amount: number; readonly left: number },
 ): Pick<Finding, 'text' | 'because' | 'remedy' | 'action'> {
   const { id, amount, left, disk } = pressure
+  if (pressure.lacksInodes)
+    return {
+      text: `${name} has too many files on its disk`,
+      because: `${amount}% of the inodes on Docker’s data disk are used`,
+      remedy: `Delete files or unused images. To find the folders with the most files, run “du --inodes -x -d 3 DIR | sort -n | tail” as root on ${name}, where DIR is Docker’s data directory.`,
+      action: null,
+    }
   return {
     text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatDuration(disk.fullInMs)}` : ''}`,
     because: `${amount}% of Docker’s data disk is used${describeDiskUsage(disk?.parts ?? [])}`,

@@ -302,7 +302,21 @@ async function followRemedy({ name, cause, kind, because, offers }: Trouble): Pr
   await sh(`docker service rm ${name}`)
 }
 
-describe.skipIf(!canStartLab)('the offered action ends', { timeout: 300_000 }, () => {
+async function readAdvice(name: string): Promise<string> {
+  const { app, context } = instance
+  await app.handlers.metrics.now({ connectionId, tasksOf: null }, context)
+  const { reasons } = await app.handlers.cluster.health({ connectionId }, context)
+  return reasons.flatMap(({ link, text, remedy }) => (link?.name === name ? (remedy ?? text) : [])).join()
+}
+
+const expectAdvice = (name: string, part: string): Promise<string> =>
+  vi.waitFor(async () => {
+    const advice = await readAdvice(name)
+    expect(advice).toContain(part)
+    return advice
+  }, WAIT)
+
+describe.skipIf(!canStartLab)('the offered remedy ends', { timeout: 300_000 }, () => {
   beforeAll(async () => {
     // overlay2 keeps images on the small disk, and pushes manifests whose platform Docker reports.
     lab = await freshLab({ hosts: 2, system: 'sid-overlay2' })
@@ -325,4 +339,36 @@ describe.skipIf(!canStartLab)('the offered action ends', { timeout: 300_000 }, (
 
   it.concurrent.each(troubles.filter(({ runsAlone }) => !runsAlone))('$title', followRemedy)
   it.each(troubles.filter(({ runsAlone }) => runsAlone))('$title', followRemedy)
+
+  it('a health check that needs its own name', async () => {
+    await sh('docker network create -d overlay names')
+    const check = `--health-interval 1s --health-retries 1 --dns 127.0.0.1 --health-cmd 'wget -qO- http://loop/'`
+    await create('loop', `--network names --endpoint-mode dnsrr ${ON_NODE1} ${check} ${WEB}`)
+    await expectAdvice('loop', 'Check 127.0.0.1')
+    await update('loop', `--health-cmd 'wget -qO- http://127.0.0.1/'`)
+    await waitForTask('loop', 'Running')
+  })
+
+  it('a leftover VXLAN interface', async () => {
+    const id = await sh(
+      'docker network create -d overlay -o com.docker.network.driver.overlay.vxlanid_list=8192 stale',
+    )
+    await sh(`ip link add vx-002000-${id.slice(0, 5)} type vxlan id 8192 dstport 4789`, 'node2')
+    await create('blocked', `--network stale --endpoint-mode dnsrr ${ON_NODE2} ${WEB}`)
+    await expectAdvice('blocked', 'ip link show type vxlan')
+    await sh(`ip link delete $(ip link show type vxlan | grep -o 'vx-[^:]*')`, 'node2')
+    await waitForTask('blocked', 'Running')
+  })
+
+  it('a disk without free inodes', async () => {
+    const many = '/var/lib/docker/volumes/many'
+    await sh(
+      `mkdir ${many}; cd ${many}; seq 20000 | xargs touch; mount -o remount,size=1g,nr_inodes=$(($(df --output=iused . | tail -1) + 500)) /var/lib/docker`,
+      'node2',
+    )
+    const command = /du --inodes[^”]*/.exec(await expectAdvice('node2', 'du --inodes'))?.[0] ?? 'false'
+    expect(await sh(command.replace('DIR', '/var/lib/docker'), 'node2')).toContain(many)
+    await sh(`rm -r ${many}`, 'node2')
+    await vi.waitFor(async () => expect(await readAdvice('node2')).not.toContain('inodes'), WAIT)
+  })
 })

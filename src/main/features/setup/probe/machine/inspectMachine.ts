@@ -221,7 +221,8 @@ fi
 space() {
   dir=$1
   while [ ! -d "$dir" ] && [ "$dir" != / ]; do dir=$(dirname "$dir"); done
-  df -Pk "$dir" | tail -n 1
+  # A closed parent may hide another file system.
+  if [ "$dir" = "$1" ] || [ -x "$dir" ]; then df -Pk "$dir" | tail -n 1; fi
 }
 space "$root" | each disk
 ${containerdRootFunction}
