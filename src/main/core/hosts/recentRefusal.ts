@@ -17,7 +17,7 @@ export class RecentRefusal {
   #last: { readonly error: AppError; readonly until: number } | null = null
 
   /** @param retryAdvice how the user ends the wait */
-  constructor(retryAdvice = 'test the connection on the node’s page') {
+  constructor(retryAdvice = 'test the connection on the node’s Details tab') {
     this.#retryAdvice = retryAdvice
   }
 

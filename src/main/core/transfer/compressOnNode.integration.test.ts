@@ -34,7 +34,7 @@ describe('compression on the node', { tags: 'linux' }, () => {
     let bytes = 0
     const options = {
       volume: 'data',
-      compressor: { shell, format },
+      compressor: { shell, asRoot: false, format },
       onBytes: (more: number) => (bytes += more),
     }
     const stored = await buffer(readArchive(engine, 'holder', options, signal))
@@ -90,13 +90,17 @@ describe('compression on the node', { tags: 'linux' }, () => {
     ['truncated', (packed: Buffer) => packed.subarray(0, 2 ** 21)],
   ])('fails if the compressed stream is %s', async (_, damage) => {
     fakeZstd(damage(zstdCompressSync(archive)))
-    const options = { volume: 'data', compressor: { shell, format: 'zstd' }, onBytes: () => {} } as const
+    const options = {
+      volume: 'data',
+      compressor: { shell, asRoot: false, format: 'zstd' },
+      onBytes: () => {},
+    } as const
     await expect(buffer(readArchive(engine, 'holder', options, signal))).rejects.toThrow()
   })
 
   it("returns a dump's output, status and errors, and keeps its variables out of the arguments", async () => {
     program('docker', 'echo "$@" >arguments; printf %s "$TOKEN"; echo denied >&2; exit 3')
-    const exec = compressedExec({ shell, format: 'gzip' })
+    const exec = compressedExec({ shell, asRoot: false, format: 'gzip' })
     const running = exec(engine, 'db', ['sh', '-c', 'dump'], { signal, env: ["TOKEN=it's secret"] })
     expect(await running.next()).toEqual({ done: false, value: Buffer.from("it's secret") })
     expect(await running.next()).toEqual({ done: true, value: { code: 3, stderr: 'denied\n' } })

@@ -10,7 +10,7 @@ import { findNodeCli, toNodeCommand } from './nodeCli.ts'
 export interface NodeCompressor {
   readonly shell: Shell
   /** Whether the Docker CLI needs sudo. */
-  readonly asRoot?: boolean
+  readonly asRoot: boolean
   readonly format: 'zstd' | 'gzip'
 }
 
@@ -59,7 +59,7 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
  * @throws AppError `link.lost` if the connection drops
  */
 export function compressOnNode(
-  { shell, asRoot = false, format }: NodeCompressor,
+  { shell, asRoot, format }: NodeCompressor,
   command: string,
   signal: AbortSignal,
   onStderr: (text: string) => void = () => {},

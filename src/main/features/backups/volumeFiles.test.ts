@@ -17,7 +17,11 @@ it.each([
     yield zstdCompressSync(archive.subarray(0, archive.length - missingBytes))
     if (missingBytes === 0) throw new Error('docker cp failed')
   })
-  const compressor = { format: 'zstd', shell: await fakeHost({ run: () => ({}) }).shell(signal) } as const
+  const compressor = {
+    format: 'zstd',
+    asRoot: false,
+    shell: await fakeHost({ run: () => ({}) }).shell(signal),
+  } as const
   const options = { volume: 'data', compressor, onBytes: () => {} }
   await expect(buffer(readArchive(new FakeNode().engine, 'helper', options, signal))).rejects.toThrow(message)
 })

@@ -3,10 +3,12 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
 import { backupRule, destinationState } from '../../../testing/renderer/backupFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
+import { AlwaysOnPanel } from './AlwaysOnPanel.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
 import { BackupReminder } from './HostOfferBar.tsx'
 
@@ -106,4 +108,16 @@ it('reminds of a backup on this computer until the host backs up the same data',
   const reminder = await screen.findByText(/Your backup stops/)
   hostRule.resolve()
   await vi.waitFor(() => expect(reminder).not.toBeInTheDocument())
+})
+
+it('retries a rejected login at the user’s request', async () => {
+  const endpoint = { kind: 'local', socket: '/none' } as const
+  const error = new AppError('ssh.authFailed', 'Refused.').toData()
+  const host = { name: 'server', address: 'ops@server', endpoint, running: null, isOutdated: false, error }
+  const view = renderCluster(<AlwaysOnPanel />, {
+    answers: { 'alwaysOn.get': () => host, 'alwaysOn.attach': () => host },
+  })
+  await userEvent.click(await screen.findByText('Retry'))
+  await vi.waitFor(() => expect(view.inputsOf('alwaysOn.get')).toHaveLength(2))
+  expect(view.inputsOf('alwaysOn.attach')).toEqual([{ endpoint }])
 })

@@ -61,7 +61,7 @@ export async function createBackups(
   const items = plan.items.toSorted((a, b) => Number(isOnShare(a)) - Number(isOnShare(b)))
   let bytes = 0
   const unpauseCommands = new Map<string, string>()
-  const formats = new Map<string, NodeCompressor['format'] | undefined>()
+  const compressors = new Map<string, NodeCompressor | null>()
   const shared: Omit<BackupContext, 'steps'> = {
     action,
     tools,
@@ -72,10 +72,10 @@ export async function createBackups(
       else unpauseCommands.set(`${nodeId} ${volume}`, text)
     },
     compressorOf: async (host, signal) => {
-      if (!formats.has(host.address)) formats.set(host.address, (await findCompressor(host, signal))?.format)
-      const format = formats.get(host.address)
+      if (!compressors.has(host.address)) compressors.set(host.address, await findCompressor(host, signal))
+      const compressor = compressors.get(host.address)
       // Get the shell each time, because a cached shell would stay closed after a reconnect.
-      return format === undefined ? null : { format, shell: await host.shell(signal) }
+      return compressor ? { ...compressor, shell: await host.shell(signal) } : null
     },
   }
   const backups = items.map((item): BatchItem => ({
