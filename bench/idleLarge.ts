@@ -52,12 +52,12 @@ export async function bench({ rounds = 2 }: { rounds?: number }): Promise<void> 
 
 ${formatTable(['version', 'CPU (of one core)', 'memory'], rows)}
 
-\`${apps.length > 1 ? 'BENCH_BASELINE=CHECKOUT ' : ''}npm run bench -- idleLarge\`: a demo engine with 500 nodes and 10,000 services is saved as an ordinary cluster, with alerts and metrics. All versions run at once, and are measured for ${rounds} minutes, from ${SETTLE_MS / 1000} s after all tasks have loaded.
+\`npm run bench -- idleLarge\`: a demo engine with 500 nodes and 10,000 services is saved as an ordinary cluster, with alerts and metrics. It is measured for ${rounds} minutes, from ${SETTLE_MS / 1000} s after all tasks have loaded.
 
 ${describeMachine()}
 `
     console.log(text)
-    writeFileSync(join(import.meta.dirname, 'results', 'idleLarge.md'), text)
+    if (checkouts.length === 1) writeFileSync(join(import.meta.dirname, 'results', 'idleLarge.md'), text)
   } finally {
     controller.abort()
     for (const child of [...apps, engine]) await stopProcess(child)

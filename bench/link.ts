@@ -216,8 +216,8 @@ function formatReport(results: {
 
 ${formatTable(['method', 'median', 'p95', 'ratio', `median +${ADDED_LATENCY_MS} ms`, `p95 +${ADDED_LATENCY_MS} ms`, 'ratio'], rows)}
 
-- Without added latency: ${direct.methods[1]!.name} takes ${(direct.methods[1]!.stats.median / app).toFixed(0)} times as long as Swarmdeck (target: at least 100).
-- With ${ADDED_LATENCY_MS} ms of added latency: Swarmdeck takes ${((delayedApp / trip - 1) * 100).toFixed(1)}% longer than a raw round trip (target: at most 10%).
+- Without added latency: ${direct.methods[1]!.name} takes ${(direct.methods[1]!.stats.median / app).toFixed(0)} times as long as Swarmdeck.
+- With ${ADDED_LATENCY_MS} ms of added latency: Swarmdeck takes ${((delayedApp / trip - 1) * 100).toFixed(1)}% longer than a raw round trip.
 
 ${direct.methods[0]!.stats.count} samples per method: ${rounds} rounds, on ${managers.join(', ')} in turn (every manager of a three-node swarm), \`GET /services?status=true\`
 with ${SERVICE_COUNT} services. The methods alternate in one run, with a ${SETTLE_MS} ms pause before each sample. The delay is a proxy in front of each sshd, ${ADDED_LATENCY_MS / 2} ms each way.

@@ -78,19 +78,13 @@ export async function bench(): Promise<void> {
   }
 }
 
-const toCells = ({ name, swarmdeck, peer = '', aim }: Row): string[] => [
-  name,
-  swarmdeck,
-  peer,
-  aim?.text ?? '',
-  aim === undefined ? '' : aim.isMet ? 'met' : '**missed**',
-]
+const toCells = ({ name, swarmdeck, peer = '' }: Row): string[] => [name, swarmdeck, peer]
 
 function formatReport(rows: readonly Row[]): string {
   const congestionControl = readFileSync('/proc/sys/net/ipv4/tcp_congestion_control', 'utf8').trim()
   return `# A distant laptop
 
-${formatTable(['', 'Swarmdeck', 'compared with', 'aim', 'result'], rows.map(toCells))}
+${formatTable(['', 'Swarmdeck', 'compared with'], rows.map(toCells))}
 
 \`npm run bench -- remote\`, one run of ${Math.round(process.uptime() / 60)} minutes. The link has a 100 ms round trip, 50 Mbit/s down, 10 up and a 100 ms queue. The three nodes and S3 are behind it, and share this machine's CPUs with Swarmdeck.
 

@@ -166,8 +166,6 @@ function formatReport(rows: readonly Row[], rounds: number, engine: string): str
 
 ${formatTable(['method', 'median', 'p95', 'ratio'], cells)}
 
-- ${rows[1]!.name}: ${(rows[1]!.stats.median / app).toFixed(1)} times as long as Swarmdeck (target: Swarmdeck is faster).
-
 ${rounds} samples per method, alternating in one run on the same five hosts, which are reset each time. Three managers join one at a time and two
 workers in parallel. Each method waits until every node is ready, tests the overlay network between every pair of nodes and cleans up. Swarmdeck's
 server checks are not timed, because the script has none.

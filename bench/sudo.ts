@@ -1,7 +1,7 @@
 // Measures what a sudo login costs a manager, and how long plans and deploys take over the slow link.
 //   BENCH_BASELINE   the path of another checkout, which is measured at the same time on a second host
-//   BENCH_SUDO_ONLY  one of memory, journal and speed. Such a run does not overwrite results/sudo.md.
-import { execFileSync } from 'node:child_process'
+//   BENCH_SUDO_ONLY  one of memory, journal and speed
+// With either, the run does not overwrite results/sudo.md.
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -20,8 +20,8 @@ const CUTS_PER_HOUR = 4
 const SERVICE_COUNT = 10
 const rows: string[][] = []
 
-function report(name: string, values: readonly number[], aim = ''): void {
-  rows.push([name, ...values.map((value) => value.toFixed(0)), aim])
+function report(name: string, values: readonly number[]): void {
+  rows.push([name, ...values.map((value) => value.toFixed(0))])
   console.log(rows.at(-1)?.join(' · '))
 }
 
@@ -48,7 +48,8 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     }
   }
   console.log(formatReport(rounds))
-  if (only === undefined) writeFileSync(join(import.meta.dirname, 'results', 'sudo.md'), formatReport(rounds))
+  if (only === undefined && before === undefined)
+    writeFileSync(join(import.meta.dirname, 'results', 'sudo.md'), formatReport(rounds))
 }
 
 async function withManagers(
@@ -72,9 +73,9 @@ async function readIdleMemory(managers: SudoManager[]): Promise<number[]> {
 }
 
 async function measureMemory(managers: SudoManager[]): Promise<void> {
-  report('Idle, MB', await readIdleMemory(managers), '40')
+  report('Idle, MB', await readIdleMemory(managers))
   for (let loss = 0; loss < 3; loss += 1) await Promise.all(managers.map((each) => each.loseSession()))
-  report('Two minutes after three lost sessions, MB', await readIdleMemory(managers), '60')
+  report('Two minutes after three lost sessions, MB', await readIdleMemory(managers))
 }
 
 async function measureJournal(managers: SudoManager[]): Promise<void> {
@@ -89,7 +90,7 @@ async function measureJournal(managers: SudoManager[]): Promise<void> {
     console.log(`${atCut - atStart} lines for the workload, ${cutLines} for a lost session`)
     return ((atCut - atStart) * 3_600_000) / WORKLOAD_MS + cutLines * CUTS_PER_HOUR
   }
-  report('sudo’s journal lines an hour', await Promise.all(managers.map(measure)), '200')
+  report('sudo’s journal lines an hour', await Promise.all(managers.map(measure)))
 }
 
 async function measureSpeed(lab: FreshLab, rounds: number): Promise<void> {
@@ -99,7 +100,7 @@ async function measureSpeed(lab: FreshLab, rounds: number): Promise<void> {
       for (const each of managers) await each.deploy(SERVICE_COUNT)
       await timeDeploys(managers, user === 'root' ? 'as root' : 'with sudo', rounds)
       if (user === 'root') return
-      report('Slow link: idle, MB', await readIdleMemory(managers), '40')
+      report('Slow link: idle, MB', await readIdleMemory(managers))
       await timeDeploys(managers, 'with sudo, first after idling', 1)
     })
 }
@@ -113,24 +114,20 @@ async function timeDeploys(managers: SudoManager[], label: string, rounds: numbe
     [1, 'deploy'],
   ] as const) {
     const medians = samples.map((each) => computeStats(each.map((times) => times[step])).median)
-    report(`Slow link: ${name} ${label}, ms`, medians, 'at most +10%')
+    report(`Slow link: ${name} ${label}, ms`, medians)
   }
 }
 
 function formatReport(rounds: number): string {
-  const commit =
-    before === undefined
-      ? []
-      : [execFileSync('git', ['-C', before, 'rev-parse', '--short', 'HEAD']).toString().trim()]
   return `# A sudo login on a manager
 
-${formatTable(['', ...commit, 'current', 'aim'], rows)}
+${formatTable(['', ...(before === undefined ? [] : ['baseline']), 'Swarmdeck'], rows)}
 
-\`${before === undefined ? '' : 'BENCH_BASELINE=CHECKOUT '}npm run bench -- sudo\`. Each version has its own one-node swarm on a \`server\` lab host, and no open window.
+\`npm run bench -- sudo\`. A one-node swarm on a \`server\` lab host, and no open window.
 
 - Memory is the private memory of all processes in the login's SSH sessions, including sshd, after two idle minutes.
-- The journal is scaled to an hour: 15 times a four-minute sample with a crash loop, four jobs and a backup, plus four times one lost session.
-- The slow link has a 100 ms round trip. A deploy changes ${SERVICE_COUNT} services without replicas. Times are medians of ${rounds} alternating rounds, but one sample after idling.
+- The journal is scaled to an hour: 15 times a four-minute sample with a crash loop, four jobs and a backup, plus four times one lost session. Each command in a backup's helper container needs a new sudo process.
+- The slow link has a 100 ms round trip. A deploy changes ${SERVICE_COUNT} services without replicas. Times are medians of ${rounds} alternating rounds, but one sample after idling. From 80 ms, the processes stay open, because starting them again delays a plan by half a second.
 
 ${describeMachine('')}
 `

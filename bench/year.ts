@@ -53,7 +53,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
       for (const each of pairs.flat()) each.samples.push(await measure(each, socket))
     const text = formatReport(pairs, rounds)
     console.log(text)
-    writeFileSync(join(import.meta.dirname, 'results', 'year.md'), text)
+    if (checkouts.length === 1) writeFileSync(join(import.meta.dirname, 'results', 'year.md'), text)
   } finally {
     await stopProcess(engine)
     rmSync(folder, { recursive: true, force: true })
@@ -104,7 +104,7 @@ function formatReport(pairs: ReadonlyArray<[Installation, Installation]>, rounds
 
 ${formatTable(['CPU time', 'version', 'new folder', 'after a year', 'ratio'], rows)}
 
-\`${pairs.length > 1 ? 'BENCH_BASELINE=CHECKOUT ' : ''}npm run bench -- year\`: the median of ${rounds} alternating runs of the browser host, with a demo engine of 100 services. A year is ${YEAR.auditEntries} audit entries, ${YEAR.events} events, and ${YEAR.backups} backups in a local folder.
+\`npm run bench -- year\`: the median of ${rounds} alternating runs of the browser host, with a demo engine of 100 services. A year is ${YEAR.auditEntries} audit entries, ${YEAR.events} events, and ${YEAR.backups} backups in a local folder.
 
 ${describeMachine()}
 `

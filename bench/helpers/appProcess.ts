@@ -1,5 +1,5 @@
 // Starts and stops appProcessEntry.ts, and reads its resource usage.
-import { execFileSync, fork, type ChildProcess } from 'node:child_process'
+import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,12 +13,9 @@ const usageSchema = z.object({ cpu: z.number(), memoryBytes: z.number(), heapByt
 const root = join(import.meta.dirname, '..', '..')
 const built = new Set<string>()
 
-/** `BENCH_BASELINE` names another checkout to compare with. Copy appProcessEntry.ts into it first. */
+/** `BENCH_BASELINE` names another checkout to compare with, without saving results. Copy appProcessEntry.ts into it first. */
 export const checkouts = [process.env['BENCH_BASELINE'] ?? [], root].flat()
-export const describeCheckout = (cwd: string): string =>
-  cwd === root
-    ? 'now'
-    : `at ${execFileSync('git', ['rev-parse', '--short', 'HEAD'], { cwd }).toString().trim()}`
+export const describeCheckout = (cwd: string): string => (cwd === root ? 'current' : 'baseline')
 
 /**
  * Bundles appProcessEntry.ts like a release build, and starts the bundle. Running the TypeScript sources directly

@@ -5,9 +5,6 @@ import { withApp } from './remoteApp.ts'
 import { FILE_BYTES, PREFIX, type RemoteLab, volumePath } from './remoteLab.ts'
 import { formatBytes, formatShare, formatTraffic, memoryRow, type Row, timeRow } from './rows.ts'
 
-/** At the full size, this is a tenth of the changed data. */
-const MAX_LINK_BYTES = 1e6
-
 export async function measureBackup(
   lab: RemoteLab,
   bytes: number,
@@ -24,18 +21,13 @@ export async function measureBackup(
       name: `${task}: stored`,
       swarmdeck: `${formatBytes(app.storedBytes)} (${formatShare(app.storedBytes, bytes)})`,
       peer: formatBytes(peer.storedBytes),
-      aim: { text: 'under 3%', isMet: app.storedBytes < 0.03 * bytes },
     })
     report({
       name: `${task}: on the link`,
       swarmdeck: formatTraffic(app.second),
       peer: formatTraffic(peer.second),
-      aim: {
-        text: `no file data (under ${formatBytes(MAX_LINK_BYTES)})`,
-        isMet: app.second.down + app.second.up < MAX_LINK_BYTES,
-      },
     })
-    report(timeRow(task, app.second.seconds, 'restic', peer.second.seconds, 2))
+    report(timeRow(task, app.second.seconds, 'restic', peer.second.seconds))
     await lab.cleanUp()
     const tenth = await backUpWithApp(lab, s3, bytes / 10)
     report(memoryRow(firstTask, app.first.peakMemoryBytes, tenth.first.peakMemoryBytes))

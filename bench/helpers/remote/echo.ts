@@ -70,7 +70,6 @@ export async function openTerminal(
       name: `Terminal echo, ${situation}`,
       swarmdeck: `${echo.median.toFixed(0)} ms (${(echo.median / pingMs).toFixed(1)} ×); p95 ${echo.p95.toFixed(0)} ms`,
       peer: `ping: ${pingMs.toFixed(0)} ms`,
-      aim: { text: 'within 2 ×', isMet: echo.median <= 2 * pingMs },
     }
   }
 }

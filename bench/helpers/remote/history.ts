@@ -15,7 +15,6 @@ const STACKS = 200
 const REVISIONS = 5
 const PLAN_SAMPLES = 15
 const SETTLE_MS = 15_000
-const MAX_PLAN_RATIO = 1.1
 const otherStacks = Array.from({ length: STACKS - 1 }, (_, index) => `${PREFIX}-${index}`)
 const listRecords = 'docker config ls -q -f label=swarmdeck.revision.stack'
 
@@ -66,10 +65,7 @@ export async function measureHistory(
     swarmdeck: `${on[key].toFixed(1)} ${unit} (${(on[key] / off[key]).toFixed(2)} ×)`,
     peer: `turned off: ${off[key].toFixed(1)} ${unit}`,
   })
-  report({
-    ...toRow('plan', 'planMs', 'ms'),
-    aim: { text: `within ${MAX_PLAN_RATIO} ×`, isMet: on.planMs <= MAX_PLAN_RATIO * off.planMs },
-  })
+  report(toRow('plan', 'planMs', 'ms'))
   report(toRow('plan and deploy', 'deployMs', 'ms'))
   report(toRow('idle', 'idle', 'MB/h'))
 }

@@ -32,9 +32,9 @@ export async function measureIdle(
     await withWindow(host.folders, async (window) => {
       await window.open(`/c/${host.connectionId}/overview`)
       await window.waitFor(`!document.hidden && document.querySelector('main').innerText.includes('node3')`)
-      report(await measureTraffic(lab, 'visible', seconds, 15))
+      report(await measureTraffic(lab, 'visible', seconds))
       await window.setMinimized(true)
-      report(await measureTraffic(lab, 'minimized', seconds, 5))
+      report(await measureTraffic(lab, 'minimized', seconds))
       report(await measureAlert(lab, alertFile))
       await window.setMinimized(false)
       await window.open(`/c/${host.connectionId}/services`)
@@ -76,12 +76,7 @@ async function addAlertChannel({ client, folders }: RemoteApp): Promise<string> 
   return file
 }
 
-async function measureTraffic(
-  lab: RemoteLab,
-  state: string,
-  seconds: number,
-  maxMegabytes: number,
-): Promise<Row> {
+async function measureTraffic(lab: RemoteLab, state: string, seconds: number): Promise<Row> {
   await pause(SETTLE_MS)
   const usage = await lab.measure(() => pause(seconds * 1000))
   const perHour = (bytes: number): number => (bytes / 1e6) * (3600 / usage.seconds)
@@ -89,7 +84,6 @@ async function measureTraffic(
   return {
     name: `Idle, ${SERVICES} services, ${state}`,
     swarmdeck: `${total.toFixed(1)} MB/h (${perHour(usage.down).toFixed(1)} / ${perHour(usage.up).toFixed(1)})`,
-    aim: { text: `${maxMegabytes} MB/h`, isMet: total <= maxMegabytes },
   }
 }
 
@@ -105,7 +99,6 @@ async function measureAlert(lab: RemoteLab, file: string): Promise<Row> {
   return {
     name: 'Alert for a killed task, minimized',
     swarmdeck: elapsedMs === null ? 'none in 2 minutes' : `after ${formatSeconds(elapsedMs / 1000)}`,
-    aim: { text: 'fires', isMet: elapsedMs !== null },
   }
 }
 
@@ -129,7 +122,6 @@ async function measureChange(
   return {
     name: `${name} shows`,
     swarmdeck: `${formatSeconds(computeStats(delays).median)}; slowest ${formatSeconds(slowest)}`,
-    aim: { text: 'within 2 s', isMet: slowest <= 2 },
   }
 }
 

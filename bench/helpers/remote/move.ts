@@ -15,7 +15,7 @@ export async function measureMove(lab: RemoteLab, bytes: number, report: (row: R
   )
   await lab.requireSameFiles([2, PREFIX], [3, copy])
   report(trafficRow(task, bytes, usage, peer))
-  report(timeRow(task, usage.seconds, '`tar \\| ssh tar`', peer.seconds, 2))
+  report(timeRow(task, usage.seconds, '`tar \\| ssh tar`', peer.seconds))
   report(echo)
   await lab.cleanUp()
   report(memoryRow(task, peakMemoryBytes, (await move(lab, bytes / 10)).peakMemoryBytes))

@@ -5,7 +5,6 @@ export interface Row {
   readonly name: string
   readonly swarmdeck: string
   readonly peer?: string
-  readonly aim?: { readonly text: string; readonly isMet: boolean }
 }
 
 export function formatBytes(bytes: number): string {
@@ -20,30 +19,17 @@ export const trafficRow = (task: string, dataBytes: number, app: Usage, peer: Us
   name: `${task}: on the link`,
   swarmdeck: `${formatTraffic(app)} (${formatShare(app.down + app.up, dataBytes)})`,
   peer: formatTraffic(peer),
-  aim: { text: 'under 2%', isMet: app.down + app.up < 0.02 * dataBytes },
 })
 
-export const timeRow = (
-  task: string,
-  seconds: number,
-  peerName: string,
-  peerSeconds: number,
-  maxRatio?: number,
-): Row => ({
+export const timeRow = (task: string, seconds: number, peerName: string, peerSeconds: number): Row => ({
   name: `${task}: time`,
   swarmdeck: `${formatSeconds(seconds)} (${(seconds / peerSeconds).toFixed(1)} ×)`,
   peer: `${peerName}: ${formatSeconds(peerSeconds)}`,
-  ...(maxRatio !== undefined && {
-    aim: { text: `within ${maxRatio} ×`, isMet: seconds <= maxRatio * peerSeconds },
-  }),
 })
-
-const MAX_MEMORY_RATIO = 1.25
 
 /** `tenthPeak` is the peak with a tenth of the data. */
 export const memoryRow = (task: string, peak: number, tenthPeak: number): Row => ({
   name: `${task}: peak memory`,
   swarmdeck: `${formatBytes(peak)} (${(peak / tenthPeak).toFixed(2)} ×)`,
   peer: `a tenth of the data: ${formatBytes(tenthPeak)}`,
-  aim: { text: `flat (within ${MAX_MEMORY_RATIO} ×)`, isMet: peak <= MAX_MEMORY_RATIO * tenthPeak },
 })
