@@ -39,7 +39,7 @@ linux:
   # Names the launcher after `desktopName` in package.json, from which Electron takes the window class and Wayland app ID.
   syncDesktopName: true
   category: System
-  synopsis: A desktop control room for Docker Swarm
+  synopsis: Set up and manage Docker Swarm clusters
   maintainer: Swarmdeck contributors
   # build/icon.png scaled to the sizes of the hicolor theme.
   icon: build/icons
