@@ -30,7 +30,9 @@ export function toSwarmError(error: unknown, subject: string): AppError {
       // A list request returns 404 only if its filter names an object that does not exist.
       return new AppError(
         appError.code,
-        subject === 'the tasks' ? 'The service or node no longer exists.' : `There is no ${subject}.`,
+        subject === 'the tasks'
+          ? 'The service or node no longer exists.'
+          : `There is no ${subject.replace(/^(?:an?|the) /, 'such ')}.`,
         errorOptions,
       )
     case 'swarm.none':
