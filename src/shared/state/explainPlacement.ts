@@ -115,8 +115,15 @@ export const rollbackRemedy = (service: string): PlacementRemedy => ({
 })
 
 /** Suggests a rollback if the last update has not finished. */
-export const suggestRollback = ({ name, canRollBack, update }: Service): PlacementRemedy[] =>
-  canRollBack && (update.state === 'updating' || update.state === 'paused') ? [rollbackRemedy(name)] : []
+export const suggestRollback = ({
+  name,
+  canRollBack,
+  isPreviousBroken,
+  update,
+}: Service): PlacementRemedy[] =>
+  canRollBack && !isPreviousBroken && (update.state === 'updating' || update.state === 'paused')
+    ? [rollbackRemedy(name)]
+    : []
 
 /** Finds the node whose old entry met the service's constraints. */
 function findFormerMatch({ constraints, reason }: Service, nodes: readonly SwarmNode[]) {

@@ -13,6 +13,7 @@ it.each<[string, Partial<Service>]>([
   ['preselected', binds('/etc/localtime')],
   ['preselected', { data: { ...data, localVolumes: ['files', 'logs'], logsAndCaches: ['logs'] } }],
   ['offered', binds('/dev/dri')],
+  ['offered', { usesHostNetwork: true }],
   ['offered', { image: 'influxdb:2' }],
   ['offered', { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }] }],
   ['not offered', { data: { ...data, hostPaths: ['/srv/uploads'] } }],

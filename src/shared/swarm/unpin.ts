@@ -27,12 +27,13 @@ export const canUnpinFrom = (node: SwarmNode, service: Service): boolean =>
 
 /** Returns a reason to keep a pin even without local data. */
 export function findUnpinRisk(service: Service): string | undefined {
-  const { name, ports, mountsHostPath } = service
+  const { name, ports, mountsHostPath, usesHostNetwork } = service
   if (isDatabase(service) || publishesDatabasePort(service))
     return `${name} is a database. If its node is only cut off, it keeps running there, and a second server could corrupt the data.`
   if (mountsHostPath === true) return `${name} mounts a host path, which other nodes may lack.`
   if (ports.some(({ mode }) => mode === 'host'))
     return `${name} publishes a host port, so its address changes with its node.`
+  if (usesHostNetwork === true) return `${name} uses the host network, so its address changes with its node.`
   return undefined
 }
 

@@ -4,6 +4,7 @@ import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import { health, reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { buildUncountedGroups } from './listRows.ts'
+import { toUnpinAction } from '../../../shared/swarm/unpin.ts'
 
 const now = Date.parse('2026-01-02T12:00:00.000Z')
 const finding = (
@@ -49,12 +50,16 @@ function describeGroups({
   events = [] as SwarmEvent[],
   singlePoints = [] as SinglePoint[],
   dismissedKinds = [] as string[],
+  data = service().data,
 }): string[] {
   const cluster = {
     health: health({ ongoing }),
     nodesById: new Map(),
     servicesById: new Map(
-      ['api', 'web', 'old'].map((id) => [id, service({ id, name: id, constraints: ['node.role==manager'] })]),
+      ['api', 'web', 'old'].map((id) => [
+        id,
+        service({ id, name: id, data, constraints: ['node.role==manager'] }),
+      ]),
     ),
   }
   return buildUncountedGroups({
@@ -112,4 +117,14 @@ test('one kind of suggestion is one row, and a dismissal hides only that kind', 
   expect(describeGroups({ ...given, dismissedKinds: ['namesShared', 'oneNode'] })).toEqual([
     '1 suggestion: one manager',
   ])
+})
+
+test('suggests unpinning only a service that uses a share', () => {
+  const action = { label: 'Unpin…', action: toUnpinAction([{ name: 'web' }], { id: 'up' }) }
+  const pinned = point('web', 'constraint')
+  const singlePoints = [{ ...pinned, causes: pinned.causes.map((cause) => ({ ...cause, action })) }]
+  const data = { ...service().data, shares: ['files'] }
+  expect(describeGroups({ singlePoints, data })).toEqual(['1 suggestion: web'])
+  expect(describeGroups({ singlePoints })).toEqual([])
+  expect(describeGroups({ singlePoints: [pinned], data })).toEqual([])
 })

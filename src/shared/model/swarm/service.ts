@@ -250,6 +250,8 @@ export const service = z.object({
   hasContainerRouters: z.boolean().optional(),
   /** Unlike `data`, this includes devices and system folders. The time zone does not count. */
   mountsHostPath: z.boolean().optional(),
+  /** Also true for the `bridge` network, because Docker lists neither under the ID that services use. */
+  usesHostNetwork: z.boolean().optional(),
   mountsDockerSocket: z.boolean().optional(),
   /** The container port on which Traefik serves its API without a login. */
   openApiPort: z.number().optional(),
@@ -268,6 +270,8 @@ export const service = z.object({
   labels: z.record(z.string(), z.string()),
   /** Whether the service has a PreviousSpec. */
   canRollBack: z.boolean(),
+  /** True if the version before the last update could not start, so that a rollback is not a remedy. */
+  isPreviousBroken: z.boolean().optional(),
   /**
    * Why the service is not running as specified: a plain explanation, Docker's original message, and a fix if one
    * is known. Null if the service is healthy.

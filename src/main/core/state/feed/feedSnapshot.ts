@@ -8,6 +8,7 @@ import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
 import { evaluateService } from '../health/evaluateService.ts'
 import { updateExits, noExits, withRestarts, type Exits } from '../health/restarts.ts'
 import { reuseIfEqual, reuseMapById, reuseList } from './reuseUnchanged.ts'
+import { failedBeforeUpdate } from '../health/previousVersion.ts'
 
 /** The published state, plus the full task history from which health and counts are derived. */
 export interface FeedSnapshot {
@@ -36,8 +37,24 @@ export const withNodeAccess = (snapshot: FeedSnapshot, accessOf: FeedSnapshot['a
     ? snapshot
     : withNodes({ ...snapshot, accessOf }, [...snapshot.state.nodes.values()])
 
-export const withNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
-  withState(snapshot, { networks: reuseMapById(snapshot.state.networks, networks) })
+export function withNetworks(snapshot: FeedSnapshot, polled: readonly Network[]): FeedSnapshot {
+  const networks = reuseMapById(snapshot.state.networks, polled)
+  if (networks === snapshot.state.networks) return snapshot
+  const services = [...snapshot.state.services.values()].map((each) => withHostNetwork(each, networks))
+  return withState(snapshot, { networks, services: reuseMapById(snapshot.state.services, services) })
+}
+
+/** A service refers to the `host` network by a swarm-scoped ID that GET /networks does not list. */
+function withHostNetwork(service: Service, networks: ClusterState['networks']): Service {
+  const ids = service.networks
+  const isHost =
+    networks.size > 0 &&
+    ids.length === 1 &&
+    ids.every((id) => (networks.get(id)?.driver ?? 'host') === 'host')
+  if (isHost === (service.usesHostNetwork === true)) return service
+  const { usesHostNetwork: _, ...others } = service
+  return isHost ? { ...others, usesHostNetwork: true } : others
+}
 
 /** Reevaluates the services that keep data on a node. */
 export function withDataFacts(snapshot: FeedSnapshot, dataFacts: DataFacts, now: number): FeedSnapshot {
@@ -65,6 +82,7 @@ export function withServices(
   const removedIds = existingIds === null ? [] : [...before.keys()].filter((id) => !existingIds.has(id))
   const updated = changed
     .filter((service) => before.has(service.id) || !isTemporary(service, now))
+    .map((service) => withHostNetwork(service, snapshot.state.networks))
     .map((service) => reuseIfEqual(before.get(service.id), withHealth(snapshot, service, now)))
     .filter((service) => service !== before.get(service.id))
   if (updated.length === 0 && removedIds.length === 0) return snapshot
@@ -183,7 +201,12 @@ function withHealth(snapshot: FeedSnapshot, service: Service, now: number): Serv
   const tasks = snapshot.tasksOf.get(service.id)
   if (tasks === undefined) return service
   const exits = snapshot.exitsOf.get(service.id) ?? noExits
-  return evaluateService(service, tasks, {
+  const before = snapshot.state.services.get(service.id)
+  // The result is carried over, because a crash loop soon pushes the earlier tasks out of Docker's history.
+  const isPreviousBroken =
+    (before?.isPreviousBroken === true && before.update.startedAt === service.update.startedAt) ||
+    failedBeforeUpdate(service, tasks)
+  return evaluateService(isPreviousBroken ? { ...service, isPreviousBroken } : service, tasks, {
     nodes: snapshot.state.nodes,
     exits,
     dataFacts: snapshot.state.dataFacts,

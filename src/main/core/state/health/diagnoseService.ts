@@ -107,13 +107,13 @@ function diagnoseKill({ id, reason }: Service, state: ClusterState): Diagnosis |
 
 /** Suggests a rollback if a recent update may have caused the problem, and a restart if Swarm has given up. */
 function suggestRollbackOrRestart(
-  { name, canRollBack, update, reason }: Service,
+  { name, canRollBack, isPreviousBroken, update, reason }: Service,
   { asOf }: ClusterState,
 ): Finding['action'] {
   const isOld = Date.parse(asOf ?? '') - Date.parse(update.completedAt ?? '') > DAY_MS
   const hasOtherCause = isOld || reason?.needsRestart === true || reason?.unavailableNodes !== undefined
   const isUnfinished = update.state === 'paused' || update.state === 'updating'
-  if (canRollBack && (isUnfinished || (update.state === 'completed' && !hasOtherCause)))
+  if (canRollBack && !isPreviousBroken && (isUnfinished || (update.state === 'completed' && !hasOtherCause)))
     return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
   if (!reason?.needsRestart) return null
   return { label: `Restart ${name}`, action: { kind: 'service.restart', service: name } }
