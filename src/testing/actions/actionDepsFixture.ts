@@ -201,6 +201,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     context: unexpected('a build context'),
     project: unexpected('a project'),
     socket: '/var/run/docker.sock',
+    shareAllowsRoot: () => false,
     sharePassword: () => null,
     ...overrides,
   }

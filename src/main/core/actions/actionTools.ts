@@ -62,6 +62,8 @@ export interface ActionTools {
   ): Promise<VolumesByNode>
   /** Tests an NFS volume before a service mounts it. This starts containers, so do not call it in a preview. */
   checkNewMount(mount: NewMount, signal: AbortSignal): Promise<MountCheck>
+  /** Whether the last test of an NFS share found that it does not squash root. */
+  shareAllowsRoot(options: Readonly<Record<string, string>>): boolean
   /** Creates a folder from `planHostFolders`. Does nothing if the path exists. */
   createMountFolder(folder: NewHostFolder, signal: AbortSignal): Promise<void>
   readonly imageUses: ImageUses

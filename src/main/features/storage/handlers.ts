@@ -15,11 +15,13 @@ import { readServiceMounts } from './mounts/serviceMounts.ts'
 import type { ShareProfiles } from './shares/shareProfiles.ts'
 import { testShare } from './shareTest/testShare.ts'
 import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
+import type { RootAccessStore } from './shares/rootAccessStore.ts'
 
 interface VolumeHandlerDeps extends Pick<Core, 'nodeConnections'> {
   readonly clusters: Clusters
   readonly tools: (connection: ActionTools['connection']) => ActionTools
   readonly profiles: ShareProfiles
+  readonly rootAccess: RootAccessStore
   readonly audit: Pick<AuditLog, 'add'>
 }
 
@@ -99,7 +101,10 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
       let finalResult: ShareTest | null = null
       try {
         for await (const each of testShare(await getContext(connectionId, signal), input, signal)) {
-          if (each.ended) finalResult = each
+          if (each.ended) {
+            finalResult = each
+            deps.rootAccess.record(connectionId, share, each.lines)
+          }
           yield each
         }
       } finally {

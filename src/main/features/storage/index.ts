@@ -9,6 +9,7 @@ import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { createShareProfileStore } from './shares/shareProfiles.ts'
 import { ShareHealthMonitor } from './shares/shareHealthMonitor.ts'
 import { createRejoinMonitor } from './rejoin/rejoinMonitor.ts'
+import { createRootAccessStore } from './shares/rootAccessStore.ts'
 import { storageActions } from './actions.ts'
 
 export {
@@ -159,6 +160,7 @@ export function createStorageFeature(
   { tools }: StorageFeatureDeps,
 ) {
   const profiles = createShareProfileStore(store.database, store.secrets)
+  const rootAccess = createRootAccessStore(store.database)
   const rejoins = createRejoinMonitor({
     clusters,
     nodeConnections,
@@ -197,13 +199,21 @@ export function createStorageFeature(
     tools: (
       connection: ActionTools['connection'],
       caller: ActionTools['caller'],
-    ): Pick<ActionTools, 'sharePassword' | 'checkNewMount' | 'createMountFolder'> => ({
+    ): Pick<ActionTools, 'sharePassword' | 'shareAllowsRoot' | 'checkNewMount' | 'createMountFolder'> => ({
       sharePassword: (profileId) => profiles.password(profileId),
+      shareAllowsRoot: (options) => rootAccess.allowsRoot(connection.id, options),
       checkNewMount: (mount, signal) => checkNewMount(mount, tools(connection), signal),
       createMountFolder: (folder, signal) => createMountFolder(folder, tools(connection, caller), signal),
     }),
     handlers: {
-      volumes: volumesHandlers({ clusters, nodeConnections, tools, profiles, audit: store.audit }),
+      volumes: volumesHandlers({
+        clusters,
+        nodeConnections,
+        tools,
+        profiles,
+        rootAccess,
+        audit: store.audit,
+      }),
     },
   }
 }

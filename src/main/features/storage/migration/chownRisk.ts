@@ -1,5 +1,5 @@
 // Warns about an image that may run chown. Only a write shows whether an export squashes root, and a preview
-// must not write.
+// must not write, so it relies on the share's last test.
 import type { Consequence } from '../../../../shared/state/operation.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
@@ -19,6 +19,7 @@ export async function describeChownRisks(
   { tools, signal }: ActionContext,
 ): Promise<Consequence[]> {
   if (copy === undefined || volumeKind(newVolume.driver, newVolume.options) !== 'nfs') return []
+  if (tools.shareAllowsRoot(newVolume.options)) return []
   const deadline = withTimeout(signal, TIMEOUT_MS)
   const describe = async (name: string): Promise<Consequence[]> => {
     const holder = copy.holders.find((each) => each.name.startsWith(`${name}.`))

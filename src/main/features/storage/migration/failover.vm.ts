@@ -82,9 +82,17 @@ describe.skipIf(!hasVm)('failover with NFS', { timeout: 1_200_000 }, () => {
     await runToSuccess(lab, { kind: 'stack.deploy', stack, plan: plan.id }, VM_TIMEOUT_MS)
   }
 
+  async function testShare(path: string): Promise<void> {
+    const input = { connectionId: lab.connectionId, share: nfs(path), image }
+    let detail = ''
+    for await (const each of clientOf(lab).volumes.test(input)) detail = each.detail
+    expect(detail).toContain('The share works')
+  }
+
   it('warns about chown on a squashed share, names it as the cause, and can undo the migration', async () => {
     await deploy('mig', `services:\n${service('app', 1000)}volumes:\n  app:\n`)
     writeFile('mig_app')
+    await testShare('/')
     const action = await draftDefaultMigration(lab, 'mig_app', nfs('/'))
     const warnings = (await lab.preview(action)).consequences.filter(({ tone }) => tone === 'warn')
     expect(JSON.stringify(warnings)).toContain('user to 1000:1000')
@@ -107,8 +115,17 @@ describe.skipIf(!hasVm)('failover with NFS', { timeout: 1_200_000 }, () => {
     await expect(deployAt('/www')).rejects.toThrow('cannot be mounted')
     await expect(deployAt('/data:nocopy')).rejects.toThrow('squashes root')
     const problems = clientOf(lab).problems.watch({ connectionId: lab.connectionId })[Symbol.asyncIterator]()
-    expect(JSON.stringify(await problems.next())).toContain('squashes root')
+    const listed = JSON.stringify(await problems.next())
+    expect(listed).toContain('squashes root')
+    expect(listed, listed).not.toMatch(/roll ?back/i)
     await problems.return?.()
+  })
+
+  it('keeps the pin of a service on the host network by default', async () => {
+    const networks = '    networks: [node]\nnetworks:\n  node: { external: true, name: host }\n'
+    await deploy('bare', `services:\n${service('app', 1000)}${networks}volumes:\n  app:\n`)
+    expect(dockerIn(1, 'service', 'inspect', 'bare_app')).toContain('node.hostname')
+    expect(await draftDefaultMigration(lab, 'bare_app', nfs('/trusted'))).not.toHaveProperty('unpin')
   })
 
   it('unpins a service from a dead node, and returns it there if it is migrated back', async () => {
@@ -141,9 +158,11 @@ describe.skipIf(!hasVm)('failover with NFS', { timeout: 1_200_000 }, () => {
     )
     const node = findNode('team_wiki')
     expect(findNode('team_notes')).toBe(node)
+    await testShare('/trusted')
     for (const name of names) {
       writeFile(name)
       const action = await draftDefaultMigration(lab, name, nfs('/trusted'))
+      expect(JSON.stringify(await lab.preview(action))).not.toContain('may run chown')
       expect((await runToSuccess(lab, action, VM_TIMEOUT_MS)).detail).toContain(`Unpinned ${name}`)
     }
 

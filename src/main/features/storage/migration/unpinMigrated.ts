@@ -8,7 +8,7 @@ import { toUnpinAction } from '../../../../shared/swarm/unpin.ts'
 import { retryRequest, watch, type Step } from '../../../core/actions/steps.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { readService, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { summarizeSpec, updateServiceSpec } from '../../services/index.ts'
 import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
 import type { PrepareFileSave } from './switchVolume.ts'
@@ -36,10 +36,16 @@ export const unpinStep = (
     }))
     if (prepared === null) return { state: 'stopped' }
     const { before, saveFile } = prepared.value
-    if (summarizeSpec(before).volumes.includes(oldVolume))
-      return { state: 'superseded', detail: `${name} uses ${oldVolume} again, so it stays pinned` }
+    // The check is part of the update, so that no deploy can come between them.
+    const apply = ({ Spec }: RawService): RawSpec => {
+      if (!summarizeSpec(Spec).volumes.includes(oldVolume)) return unpinnedSpec(Spec)
+      throw new AppError(
+        'engine.failed',
+        `${name} stays pinned, because another change has moved it back to ${oldVolume}.`,
+      )
+    }
     const updated = yield* retryRequest(tools, signal, (engine, each) =>
-      updateServiceSpec(engine, id, { apply: ({ Spec }) => unpinnedSpec(Spec) }, each),
+      updateServiceSpec(engine, id, { apply }, each),
     )
     if (updated === null) return { state: 'stopped' }
     const file = await saveFile([before, unpinnedSpec(before)])

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ExposureReview } from '../../../../shared/state/exposure.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import { connection, node } from '../../../../testing/renderer/apiFixtures.ts'
+import { connection, node, service } from '../../../../testing/renderer/apiFixtures.ts'
 import { details, operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import {
   accessibilityFindings,
@@ -170,4 +170,14 @@ it.each([
   [7, 'More than 7 managers slow down every change.'],
 ])('advises on adding a manager to %i', (managers, advice) => {
   expect(describeExtraManager(managers)).toBe(advice)
+})
+
+it.each([
+  ['nas:/srv/wiki', 1],
+  ['//nas/wiki', 0],
+])('with the share %s, shows %i reminders of its export', async (wiki, count) => {
+  const data = { written: [], localVolumes: [], hostPaths: [], shareLocations: { wiki } }
+  renderDialog({ open: node1 }, {}, { services: [service({ data })] })
+  await findCommand()
+  expect(screen.queryAllByText(/NFS exports on nas must allow/)).toHaveLength(count)
 })
