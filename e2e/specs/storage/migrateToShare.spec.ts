@@ -21,6 +21,11 @@ test('migrates a pinned service’s volume to its own folder, and unpins the ser
   await dialog.getByRole('button', { name: /^Save/ }).click()
   await expect(dialog).toBeHidden()
 
+  await page.getByRole('textbox', { name: 'Volume name' }).fill('media')
+  await expect(page.getByLabel('YAML for the stack file')).toContainText(':/srv/swarm/media')
+  await screen.button('Create in a stack…').click()
+  await dialog.getByRole('button', { name: 'Cancel' }).click({ timeout: 60_000 })
+
   await screen.goTo('storage/pages')
   await screen.button('Migrate…').click()
   await dialog.getByRole('combobox', { name: 'Destination' }).click()

@@ -6,6 +6,7 @@ import type { Service } from '../model/swarm/service.ts'
 import { canUnpin, findUnpinRisk } from '../swarm/unpin.ts'
 import { shareOf } from './shareLocation.ts'
 import { passwordPlaceholder, shareOptions } from './shareOptions.ts'
+import { normalizeFolderPath, withFolder } from './shareFolder.ts'
 
 interface MigrationContext {
   readonly volume: Volume
@@ -19,12 +20,6 @@ interface MigrationContext {
 export function suggestVolumeName(name: string): string {
   const [, stem = name, number] = /^(.*?)(?:-(\d+))?$/.exec(name) ?? []
   return `${stem}-${number === undefined ? 2 : Number(number) + 1}`
-}
-
-/** Normalizes the path. Returns null if it contains `.` or `..`, which could point outside the share. */
-function normalizeFolderPath(input: string): string | null {
-  const segments = input.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
-  return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')
 }
 
 /** Nodes that mount the same share have one location. */
@@ -68,9 +63,7 @@ export function draftMigration(context: MigrationContext, values = suggestMigrat
     profile === null
       ? {}
       : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
-  const options = folder
-    ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
-    : share
+  const options = withFolder(share, folder ?? '')
   const locations = listLocations(volume)
   const isInPlace = locations.length === 1 && locations[0] === shareOf('local', options)
   const copy = values.copy && !isInPlace

@@ -114,3 +114,21 @@ it('appends a sub-folder to the share, and offers to create it', async () => {
   await userEvent.type(folder, '..')
   expect(folder).toBeInvalid()
 })
+
+it('offers to allow an overlap only after it is refused', async () => {
+  renderCluster(<MigrateVolumeDialog connectionId="c1" volume={data} control={control} />, {
+    answers: {
+      'volumes.profiles': () => profiles,
+      'volumes.image': () => ({ image: 'busybox' }),
+      'actions.preview': ({ action }: { readonly action: ActionInput }) => {
+        if ('allowOverlap' in action) throw new AppError('input.invalid', 'Another error.')
+        throw new AppError('input.invalid', 'Mixed.', { field: 'allowOverlap' })
+      },
+    },
+  })
+  const name = /^Allow an overlap/
+  expect(screen.queryByRole('checkbox', { name })).toBeNull()
+  await userEvent.click(await screen.findByRole('checkbox', { name }))
+  await screen.findByText(/Another error/)
+  expect(screen.getByRole('checkbox', { name })).toBeChecked()
+})

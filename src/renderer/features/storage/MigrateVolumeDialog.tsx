@@ -13,6 +13,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { shareProfilesQuery, testImageQuery } from './shareQueries.ts'
 import classes from './Storage.module.css'
+import { INVALID_FOLDER } from '../../../shared/storage/shareFolder.ts'
 
 export interface MigrateVolumeDialogProps {
   readonly connectionId: string
@@ -77,7 +78,7 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
               label="Folder in the share"
               placeholder="None"
               {...form.text('folder')}
-              error={folder === null ? 'The path must not contain “.” or “..” segments.' : undefined}
+              error={folder === null ? INVALID_FOLDER : undefined}
               spellCheck={false}
             />
           )}

@@ -29,6 +29,7 @@ import { emptyShare, toShareForm, parseShareForm, type ShareForm } from './share
 import { testImageQuery, shareKeys, shareProfilesQuery } from './shareQueries.ts'
 import { getShareWarning, untestedWarning } from './shareWarning.ts'
 import { type ShareTestRun, useShareTest } from './useShareTest.ts'
+import { useCreateShareFolder } from './useCreateShareFolder.ts'
 
 const kinds = [
   { value: 'nfs', label: 'NFS' },
@@ -40,7 +41,8 @@ export function NewVolumePage() {
   const connectionId = useConnectionId()
   const queryClient = useQueryClient()
   const [search, setSearch] = useSearchParams()
-  const profiles = useQuery(shareProfilesQuery(useClient()))
+  const client = useClient()
+  const profiles = useQuery(shareProfilesQuery(client))
   const profileId = search.get('profile')
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
   // Prefill the form from the `share` URL parameter, which is set when the user comes from the stack editor.
@@ -68,6 +70,14 @@ export function NewVolumePage() {
   const [skippedFor, setSkippedFor] = useState<string | null>(null)
   const needsTest = warning === untestedWarning && !cannotTest && skippedFor !== JSON.stringify(share)
   const blockedReason = needsTest ? 'Test the share on every node first' : null
+  const [typedImage, setImage] = useState<string | null>(null)
+  const imageQuery = useQuery(testImageQuery(client, connectionId))
+  const image = typedImage ?? imageQuery.data?.image ?? ''
+  const createFolder = useCreateShareFolder(cannotTest ? null : share, {
+    password: form.password,
+    profile: profile?.id,
+    image,
+  })
   const save = () => {
     if (share === null) return
     openDialog('Save this share', (control) => (
@@ -152,7 +162,8 @@ export function NewVolumePage() {
           {!isLocal && (
             <div hidden={share === null && run.test === null}>
               <ShareTestPanel
-                connectionId={connectionId}
+                image={image}
+                onImageChange={setImage}
                 kind={form.kind}
                 share={share}
                 password={form.password}
@@ -171,6 +182,8 @@ export function NewVolumePage() {
             needsNoCopy={
               !isLocal && warning === null && run.test?.lines.some(({ rootSquash }) => rootSquash) === true
             }
+            createFolder={createFolder}
+            isExactPath={search.has('share')}
             onSkipTest={() => setSkippedFor(JSON.stringify(share))}
           />
         </div>
@@ -232,7 +245,8 @@ function SaveShareDialog(props: SaveShareDialogProps) {
 }
 
 interface ShareTestPanelProps {
-  readonly connectionId: string
+  readonly image: string
+  readonly onImageChange: (image: string) => void
   /** The selected share type. Test results for any other type are hidden. */
   readonly kind: ShareForm['kind']
   /** Null until the form is valid. */
@@ -245,7 +259,8 @@ interface ShareTestPanelProps {
 }
 
 function ShareTestPanel({
-  connectionId,
+  image,
+  onImageChange,
   kind,
   share,
   password,
@@ -253,11 +268,7 @@ function ShareTestPanel({
   run,
   onChange,
 }: ShareTestPanelProps) {
-  const client = useClient()
   const blocked = useDisabledReason()
-  const [typedImage, setImage] = useState<string | null>(null)
-  const imageQuery = useQuery(testImageQuery(client, connectionId))
-  const image = typedImage ?? imageQuery.data?.image ?? ''
   const test = run.testedShare?.kind === kind ? run.test : null
   // A failed test can suggest a fix. Offer that fix only if the share has not been edited since the test.
   const fix =
@@ -308,7 +319,7 @@ function ShareTestPanel({
           label="Image for the test"
           description="The image must include a shell. Every node must have the image or be able to pull it."
           value={image}
-          onChange={(event) => setImage(event.currentTarget.value)}
+          onChange={(event) => onImageChange(event.currentTarget.value)}
           spellCheck={false}
         />
         {test !== null && (

@@ -19,6 +19,14 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { MountDialog } from './MountDialog.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
 import classes from './Storage.module.css'
+import {
+  INVALID_FOLDER,
+  normalizeFolderPath,
+  suggestFreeFolder,
+  withFolder,
+} from '../../../shared/storage/shareFolder.ts'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
+import type { CreateFolder } from './useCreateShareFolder.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -38,6 +46,10 @@ export interface VolumeTargetPanelProps {
   readonly blockedReason?: string | null
   /** True if the share's test found root_squash. */
   readonly needsNoCopy?: boolean
+  /** Undefined if Swarmdeck cannot write to the share. */
+  readonly createFolder?: CreateFolder | undefined
+  /** True if the path comes from a stack file, so that no folder is suggested. */
+  readonly isExactPath?: boolean
   readonly onSkipTest?: () => void
 }
 
@@ -56,30 +68,62 @@ export function VolumeTargetPanel({
   warning = null,
   blockedReason = null,
   needsNoCopy = false,
+  createFolder,
+  isExactPath = false,
   onSkipTest,
 }: VolumeTargetPanelProps) {
   const form = useFormState({
-    initial: { target: 'stack', name: '' },
+    initial: { target: 'stack', name: '', mayCreate: true },
     validate: (values) => validate(nameField, values),
     quietIfEmpty: ['name'],
   })
-  const { target } = form.values
+  const { target, mayCreate } = form.values
+  const { services } = useCluster()
+  const device = options?.['device']
+  const [typedFolder, setFolder] = useState<string | null>(null)
+  const name = form.data?.name ?? ''
+  const suggestsFolder =
+    createFolder !== undefined && !isExactPath && device?.split('/').findLast(Boolean) !== name
+  const folderText =
+    typedFolder ?? (suggestsFolder && name !== '' ? suggestFreeFolder(name, options ?? {}, services) : '')
+  const folder = device === undefined ? '' : normalizeFolderPath(folderText)
   const sectionProps = {
-    name: form.data?.name ?? 'data',
-    options: options ?? {},
+    name: name || 'data',
+    options: withFolder(options ?? {}, folder ?? ''),
+    isPending: form.isPending,
+    submit: (open: () => void) =>
+      form.submit(async (_, signal) => {
+        if (folder && mayCreate) await createFolder?.(folder, signal)
+        open()
+      }),
     profile,
     password,
     disabledReason:
       options === null
         ? 'Enter the share’s details first'
         : form.isValid
-          ? blockedReason
+          ? folder === null
+            ? 'Correct the folder'
+            : blockedReason
           : 'Enter a volume name',
   }
   return (
     <Panel title="Where to use the volume">
       <div className={classes.form}>
         <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
+        {device !== undefined && (
+          <TextInput
+            label="Folder in the share"
+            placeholder="None"
+            value={folderText}
+            onChange={(event) => setFolder(event.currentTarget.value)}
+            error={folder === null ? INVALID_FOLDER : undefined}
+            spellCheck={false}
+          />
+        )}
+        {Boolean(folder) && createFolder !== undefined && (
+          <Checkbox label="Create the folder if it does not exist" {...form.checkbox('mayCreate')} />
+        )}
         <SegmentedControl
           aria-label="Where to use the volume"
           data={targetChoices}
@@ -98,6 +142,9 @@ export function VolumeTargetPanel({
         {target === 'stack' && <AddToStackSection {...sectionProps} showYaml={options !== null} />}
         {target === 'service' && <MountInServiceSection {...sectionProps} />}
         {target === 'nodes' && <CreateOnNodesSection {...sectionProps} />}
+        {form.failure !== null && (
+          <ErrorNotice error={form.failure} title="The folder could not be prepared." />
+        )}
         {needsNoCopy && target !== 'service' && (
           <p className={classes.description}>
             If you write the mount yourself, this export needs nocopy:{' '}
@@ -115,6 +162,9 @@ interface SectionProps {
   readonly profile: string | undefined
   readonly password: string
   readonly disabledReason: string | null
+  readonly isPending: boolean
+  /** Creates the volume's folder, then calls `open`. */
+  readonly submit: (open: () => void) => void
 }
 
 function AddToStackSection({
@@ -122,6 +172,8 @@ function AddToStackSection({
   options,
   password,
   disabledReason,
+  isPending,
+  submit,
   showYaml,
 }: SectionProps & { readonly showYaml: boolean }) {
   const { connection } = useCluster()
@@ -143,14 +195,16 @@ function AddToStackSection({
       )}
       <div className={classes.submit}>
         <DisabledReason reason={disabledReason}>
-          <Button onClick={() => addToStack({ name, options, password })}>Create in a stack…</Button>
+          <Button loading={isPending} onClick={() => submit(() => addToStack({ name, options, password }))}>
+            Create in a stack…
+          </Button>
         </DisabledReason>
       </div>
     </>
   )
 }
 
-function MountInServiceSection({ name, options, profile, disabledReason }: SectionProps) {
+function MountInServiceSection({ name, options, profile, disabledReason, isPending, submit }: SectionProps) {
   const { connection, services } = useCluster()
   const blocked = useDisabledReason('cluster')
   const noServicesReason = services.length === 0 ? 'This cluster has no services yet' : null
@@ -170,14 +224,16 @@ function MountInServiceSection({ name, options, profile, disabledReason }: Secti
       </p>
       <div className={classes.submit}>
         <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
-          <Button onClick={mount}>Create in a service…</Button>
+          <Button loading={isPending} onClick={() => submit(mount)}>
+            Create in a service…
+          </Button>
         </DisabledReason>
       </div>
     </>
   )
 }
 
-function CreateOnNodesSection({ name, options, profile, disabledReason }: SectionProps) {
+function CreateOnNodesSection({ name, options, profile, disabledReason, isPending, submit }: SectionProps) {
   const { nodes } = useCluster()
   const openActionDialog = useActionDialog()
   const blocked = useDisabledReason('cluster')
@@ -212,7 +268,9 @@ function CreateOnNodesSection({ name, options, profile, disabledReason }: Sectio
         <DisabledReason
           reason={blocked ?? disabledReason ?? (selectedNodeIds.length === 0 ? 'Choose a node' : null)}
         >
-          <Button onClick={() => openActionDialog(action)}>Create on nodes…</Button>
+          <Button loading={isPending} onClick={() => submit(() => openActionDialog(action))}>
+            Create on nodes…
+          </Button>
         </DisabledReason>
       </div>
     </>

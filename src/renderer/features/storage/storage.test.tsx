@@ -220,6 +220,28 @@ describe('a new volume', () => {
     expect(screen.getByText('Not tested on the nodes yet')).toBeVisible()
   })
 
+  it('gets its own folder, which must exist first, unless the user chooses the whole share', async () => {
+    const inputs: unknown[] = []
+    const respond = (input: unknown) => {
+      inputs.push(input)
+      return [{ ...test, lines: test.lines.slice(1) }]
+    }
+    renderCluster(<NewVolumePage />, { answers: { ...answers, 'volumes.test': respond } })
+    await fillShareForm()
+    await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'wiki')
+    await userEvent.click(screen.getByRole('button', { name: 'Continue without testing' }))
+    const yaml = screen.getByLabelText('YAML for the stack file')
+    expect(yaml).toHaveTextContent('":/srv/site/wiki"')
+    await userEvent.click(screen.getByRole('button', { name: 'Create in a stack…' }))
+    await screen.findByText(/does not let this node mount/)
+    expect(screen.queryByRole('dialog')).toBeNull()
+    await userEvent.clear(screen.getByRole('textbox', { name: 'Folder in the share' }))
+    expect(yaml).toHaveTextContent('":/srv/site"')
+    await userEvent.click(screen.getByRole('button', { name: 'Create in a stack…' }))
+    await screen.findByRole('dialog')
+    expect(inputs).toMatchObject([{ share: { path: '/srv/site/wiki' }, createFolder: true }])
+  })
+
   it('is prefilled from an address in the URL', async () => {
     renderCluster(
       <Routes>
