@@ -240,7 +240,7 @@ for (const { colorScheme, ...size } of windows) {
 
     await screen.goTo('automation')
     await screen.main.getByRole('grid').getByText('Clear expired sessions').click()
-    await expect(screen.region('Runs of Clear expired sessions')).toContainText('exit code 1')
+    await expect(screen.region('Runs of Clear expired sessions')).toContainText(/exit code 0/i)
     await scan('automation, runs')
     await screen.button('Edit…').click()
     await expect(

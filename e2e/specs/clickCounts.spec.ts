@@ -39,11 +39,11 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
       await page.keyboard.press('Escape')
     })
 
-  await task('fix a degraded service', 2, async (mouse) => {
-    await mouse.click(button('Allow 2 per node…'))
-    await mouse.click(button('Update shop_search', dialog))
-    await new Operations(page).expectDone('shop_search', 120_000)
-    await expect(main.getByRole('button', { name: /^Details: shop_search/ })).toBeHidden()
+  await task('fix a failing service', 2, async (mouse) => {
+    await mouse.click(button('Raise memory limit…'))
+    await mouse.click(button('Update shop_checkout', dialog))
+    await new Operations(page).expectDone('shop_checkout', 120_000)
+    await expect(main.getByRole('button', { name: /^Details: shop_checkout/ })).toBeHidden()
   })
 
   await task('scale a service', 2, async (mouse) => {

@@ -1,6 +1,8 @@
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('every place shows the same number of problems, before and after muting', async ({ demo }) => {
+test('every place shows the same number of problems, before and after muting', async ({
+  faultyDemo: demo,
+}) => {
   const { page } = demo
   const rows = demo.main.getByRole('list', { name: 'Current problems' }).getByRole('listitem')
   const bell = page.getByRole('button', { name: /^\d+ problems?$/ })
@@ -8,7 +10,7 @@ test('every place shows the same number of problems, before and after muting', a
   const expectSoon = expect.configure({ timeout: 5000 })
   const compareCounts = async (searchRows: number) => {
     await demo.goTo('overview')
-    await expectSoon(rows.filter({ hasText: 'Clear expired sessions' })).toHaveCount(1)
+    await expectSoon(rows.filter({ hasText: '4789' })).toHaveCount(1)
     await expectSoon(rows.filter({ hasText: 'shop_search' })).toHaveCount(searchRows)
     const count = await rows.count()
     const text = count === 1 ? '1 problem' : `${count} problems`
@@ -27,9 +29,9 @@ test('every place shows the same number of problems, before and after muting', a
   const expectOneCount = ({ isMuted }: { isMuted: boolean }) =>
     expect(() => compareCounts(isMuted ? 0 : 1)).toPass({ timeout: 60_000 })
 
-  // Opening Automation runs the demo's rules, one of which fails.
-  await demo.goTo('automation')
-  await expect(demo.main).toContainText('Clear expired sessions')
+  // The network test finds a second problem.
+  await demo.goTo('nodes/network-test')
+  await expect(demo.main).toContainText('Broken for')
   await expectOneCount({ isMuted: false })
 
   await bell.click()

@@ -7,7 +7,7 @@ const MIN_LOG_SHARE = 0.6
 /** Allows for fractional pixels. */
 const WHOLE = { ratio: 0.98 }
 
-test('content gets the space in a small window', async ({ demo }) => {
+test('content gets the space in a small window', async ({ faultyDemo: demo }) => {
   await demo.page.setViewportSize(WINDOW)
 
   for (const route of [
@@ -41,7 +41,10 @@ test('content gets the space in a small window', async ({ demo }) => {
     const row = demo.main.getByRole('row').filter({ hasText: 'shop_search' })
     await expect(row.getByRole('link', { name: 'Why?' })).toBeInViewport(WHOLE)
   }
+})
 
+test('a small window shows each rule’s last run', async ({ demo }) => {
+  await demo.page.setViewportSize(WINDOW)
   await demo.goTo('automation')
   await expect(demo.main.getByRole('columnheader', { name: 'Last run' })).toBeInViewport(WHOLE)
 })

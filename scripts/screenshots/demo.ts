@@ -60,7 +60,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'remove-node', path: 'nodes', act: onNode('demo-node4', removeByForce) },
   { name: 'services', path: 'services', narrow: true },
   { name: 'services-selected', path: 'services', act: selectThree },
-  { name: 'service', path: 'services/shop_search' },
+  { name: 'service', path: 'services/shop_checkout' },
   { name: 'service-metrics', path: 'services/shop_api/metrics' },
   { name: 'task', path: 'services/shop_api/tasks/1/files' },
   { name: 'logs', path: 'services/shop_api/logs', act: searchLog, narrow: true },

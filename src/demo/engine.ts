@@ -20,6 +20,8 @@ export interface DemoEngineOptions {
   readonly speed?: number
   /** Whether tasks fail at random. Default: true. */
   readonly randomEvents?: boolean
+  /** See `tour.ts`. Default: false. */
+  readonly isTour?: boolean
 }
 
 export interface DemoEngine {

@@ -16,6 +16,8 @@ export interface SimulationOptions {
   readonly speed?: number
   /** Whether random failures and job runs occur. Turn this off for deterministic tests. Default: true. */
   readonly randomEvents?: boolean
+  /** See `tour.ts`. Default: false. */
+  readonly isTour?: boolean
   /** The time on the simulated clock when `startSimulation` returns, in epoch milliseconds. */
   readonly now: number
 }
@@ -32,6 +34,7 @@ const WARM_UP_MS = 180_000
 export function startSimulation(options: SimulationOptions): Simulation {
   const clock = new Clock(options.now - WARM_UP_MS, options.speed ?? 1)
   const cluster = new Cluster(clock, seededRandom(options.seed ?? 20))
+  cluster.isTour = options.isTour ?? false
   seedSwarm(cluster, options)
   const orchestrator = new Orchestrator(cluster)
   for (const service of cluster.services.values()) orchestrator.reconcile(service)

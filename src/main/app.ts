@@ -18,6 +18,7 @@ import { startPeriodicJob } from './core/jobs/periodicJob.ts'
 import { lateBinding } from './core/lateBinding.ts'
 import type { ClusterObservers } from './core/state/clusters.ts'
 import { createLease, type Lease } from './core/store/crossProcessLease.ts'
+import { isolateDemo } from './demoIsolation.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature, createEndFailuresFeature } from './features/alerts/index.ts'
 import { createAlwaysOnFeature, type TransferSource } from './features/alwaysOnHost/index.ts'
@@ -51,7 +52,7 @@ import { createServicesFeature } from './features/services/index.ts'
 import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
 import { createSiteChecksFeature } from './features/siteChecks/index.ts'
-import { createStacksFeature } from './features/stacks/index.ts'
+import { createStacksFeature, seedDemoRevisions } from './features/stacks/index.ts'
 import { createComposeProjectsFeature, prepareConversion } from './features/composeProjects/index.ts'
 import { createShareLocationsFeature } from './features/shareLocations/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
@@ -154,7 +155,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const cluster = createClusterFeature(core)
   const storage = createStorageFeature(core, { tools })
   const stacks = createStacksFeature(core, {
-    logins: registries.logins,
+    loginsOf: registries.loginsOf,
     profiles: storage.profiles,
     prepareReplacement: prepareConversion(core),
     scaledByLoad: (id) => lateAutomation.get().scaledByLoad(id),
@@ -218,7 +219,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     checkApp: siteChecks.checkApp,
     appsOnHost: alwaysOn.appsOnHost,
     git: stacks.git,
-    logins: registries.logins,
+    loginsOf: registries.loginsOf,
     stacks: stacks.stacks,
     contexts: images.contexts,
     run,
@@ -334,6 +335,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
       problems: problems.problems,
     }),
   ])
+  const demoRules = openDemoRules(core, isolateDemo(core, features.handlers), (...args) =>
+    seedDemoRevisions(stacks.stacks, ...args),
+  )
   all.set({
     handlers: features.handlers,
     actions: features.actions,
@@ -347,6 +351,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
           const stops = [
             stacks.sharedHistory.follow(id, feed),
             alwaysOn.follow(id, feed),
+            demoRules.follow(id, feed),
             recorder.follow(feed, engine),
           ]
           return () => stops.forEach((stop) => stop())
@@ -364,7 +369,6 @@ export async function createApp(deps: AppDeps): Promise<App> {
     }),
   })
 
-  const demoRules = openDemoRules(core, features.handlers)
   const stopBackground = background === null ? () => {} : startBackground(background)
   const { status, onStatusChange, freezeCounts } = watchStatus(
     core.work,

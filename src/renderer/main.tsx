@@ -6,10 +6,11 @@ import { createRoot } from 'react-dom/client'
 import { DesktopContext } from './api/desktop.ts'
 import { App } from './App.tsx'
 import { createLiveApi, type LiveApi } from './api/liveApi.ts'
-import { protectSharedSettings } from './api/protectSharedSettings.ts'
+import { isDemoOpen, protectSharedSettings } from './api/protectSharedSettings.ts'
 import { connectApi } from './api/client.ts'
 import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/dialog/restoreButtonFocus.ts'
+import { blockDemoLinks } from './ui/navigation/demoLinks.ts'
 import { handleNewWindowClicks } from './ui/navigation/newWindowClicks.ts'
 
 // If the user pastes a URL with a new access token, only the URL fragment changes, and the router would treat
@@ -24,10 +25,12 @@ const desktop =
   window.swarmdeckWire === undefined
     ? null
     : { client: backend.desktop, transportStatus: backend.transportStatus }
-const client = protectSharedSettings(backend.client, () => api.connections.get().list ?? [])
+const listConnections = () => api.connections.get().list ?? []
+const client = protectSharedSettings(backend.client, listConnections)
 const api: LiveApi = createLiveApi(client, backend.transportStatus, () => backend.retryNow())
 returnFocusAfterBusy(document)
 handleNewWindowClicks()
+blockDemoLinks(() => isDemoOpen(listConnections))
 const root = document.querySelector('#root')
 
 if (root) {

@@ -34,7 +34,7 @@ test('saves a removed constraint', async ({ cluster, docker, swarm }) => {
   await expectSettled(target)
 })
 
-test('reports a stack file that Swarmdeck does not have', async ({ demo }) => {
+test('reports a stack file that Swarmdeck does not have', async ({ faultyDemo: demo }) => {
   await demo.button('Allow 2 per node…').click()
   await new ActionDialog(demo.page).confirm('Update shop_search')
   await demo.operations.expectDone('shop_search')

@@ -52,6 +52,10 @@ export const hostRoutes: readonly Route[] = [
             Paused: found.State === 'paused',
             OOMKilled: found.oomKilled,
             ...(found.isUnhealthy && { Health: unhealthy }),
+            // Swarmdeck reports an out-of-memory kill only if it has this field.
+            ...(simulation.cluster.isTour && {
+              StartedAt: new Date(Number(found.Created) * 1000).toISOString(),
+            }),
             FinishedAt: found.finishedAt,
           },
           Config: { ExposedPorts: { '8080/tcp': {} } },

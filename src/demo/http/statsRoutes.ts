@@ -19,6 +19,7 @@ export const statsRoutes: readonly Route[] = [
     method: 'GET',
     path: '/demo/network',
     handle: ({ simulation: { cluster } }) => {
+      if (cluster.isTour) return { json: [] }
       const [, , third, , fifth] = cluster.nodeList
       const isBlocked = third !== undefined && fifth !== undefined && !cluster.openPorts.has(third.ID)
       return { json: isBlocked ? [{ from: fifth.ID, to: third.ID }] : [] }

@@ -161,7 +161,8 @@ function getStoredVolumes(cluster: Cluster, localNode: DemoNode | undefined): Ma
   const initialVolumes = new Map<string, DemoVolume | null>()
   if (byNode.size === 0) {
     const shop = { [STACK_LABEL]: 'shop' }
-    initialVolumes.set('shop_uploads', volumeOf('shop_uploads', nfs, shop, cluster.swarm.createdAt))
+    if (!cluster.isTour)
+      initialVolumes.set('shop_uploads', volumeOf('shop_uploads', nfs, shop, cluster.swarm.createdAt))
     initialVolumes.set('backups', volumeOf('backups', null, null, cluster.swarm.createdAt))
   }
   byNode.set(id, initialVolumes)

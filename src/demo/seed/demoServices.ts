@@ -2,6 +2,9 @@
 import { STOPPED_LABEL } from '../../shared/model/swarm/service.ts'
 import { CHECK_LABEL } from '../../shared/network/siteCheckUrls.ts'
 import { MIB, SECOND_NS } from '../../shared/util/unitSizes.ts'
+import { shareOptions } from '../../shared/storage/shareOptions.ts'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { DEMO_SHARE } from '../tour.ts'
 import { toRouteLabels, type ServicePlan } from './servicePlan.ts'
 
 export const plans: readonly ServicePlan[] = [
@@ -156,3 +159,23 @@ export const plans: readonly ServicePlan[] = [
     labels: { ...toRouteLabels('news', 'news.example.test', 2368), [STOPPED_LABEL]: '1' },
   },
 ]
+
+const mountShopVolume = (name: string, Target: string, options: object = {}) => ({
+  Type: 'volume',
+  Source: `shop_${name}`,
+  Target,
+  VolumeOptions: { Labels: { [STACK_LABEL]: 'shop' }, ...options },
+})
+
+const tourChanges: Readonly<Record<string, Partial<ServicePlan>>> = {
+  shop_web: {
+    mounts: [
+      mountShopVolume('uploads', '/app/uploads', {
+        DriverConfig: { Name: 'local', Options: shareOptions(DEMO_SHARE) },
+      }),
+    ],
+  },
+  shop_search: { replicas: 2, mounts: [mountShopVolume('search-index', '/var/lib/search')] },
+}
+
+export const tourPlans = plans.map((plan) => ({ ...plan, ...tourChanges[`${plan.stack}_${plan.name}`] }))

@@ -14,7 +14,7 @@ import { getSeededCreationTime, seedHistory } from './history.ts'
 import { addEngineNetworks, addStackNetwork } from './networks.ts'
 import { addNodes } from './nodes.ts'
 import { type ServicePlan, toServiceSpec } from './servicePlan.ts'
-import { plans } from './demoServices.ts'
+import { plans, tourPlans } from './demoServices.ts'
 
 export const demoIncidents: IncidentConfig = {
   crashes: new Map([['shop_checkout', 137]]),
@@ -64,7 +64,7 @@ export function seedSwarm(
   addNodes(cluster, size.nodes, size.hostname)
   addEngineNetworks(cluster)
   const servicePlans = [
-    ...plans.slice(0, size.services),
+    ...(cluster.isTour ? tourPlans : plans).slice(0, size.services),
     ...generateExtraServices(Math.max(0, size.services - plans.length)),
   ]
   const stackNetworks = new Map<string, string>()

@@ -35,6 +35,8 @@ export class Cluster {
   readonly clock: Clock
   readonly random: Random
   swarm: DemoSwarm
+  /** See `tour.ts`. */
+  isTour = false
   readonly #nodes = new Map<string, DemoNode>()
   #nodeList: readonly DemoNode[] = []
   readonly services = new Map<string, DemoService>()

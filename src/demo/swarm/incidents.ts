@@ -1,5 +1,6 @@
 // Random events in the simulated swarm: crashes, failed health checks and job runs.
 import type { DemoTask } from '../swarmObjectSchemas.ts'
+import { runsOutOfMemory, TOUR_RELEASE } from '../tour.ts'
 import { shouldBeRunning } from './cluster.ts'
 import type { Cluster } from './cluster.ts'
 import { failTask } from './taskLifecycle.ts'
@@ -27,6 +28,19 @@ export function scheduleIncidents(
       every(low, high, run)
     })
   }
+  if (cluster.isTour) {
+    // A crash loop takes three exits of the same replica, which must fit into the simulation's warm-up.
+    every(38_000, 40_000, () => {
+      const [task] = listRunningTasks(cluster, TOUR_RELEASE.service).toSorted(
+        (a, b) => (a.slot ?? 0) - (b.slot ?? 0),
+      )
+      // A crash during an update would roll the user's fix back.
+      const isUpdating = cluster.services.get(task?.serviceId ?? '')?.UpdateStatus?.State === 'updating'
+      if (task && runsOutOfMemory(task) && !isUpdating)
+        failTask(cluster, task, 137, 'task: non-zero exit (137)')
+    })
+    return
+  }
   const crashing = [...config.crashes.keys()]
   every(45_000, 120_000, () => {
     const name = random.pick(crashing)
@@ -52,11 +66,11 @@ export function scheduleIncidents(
   })
 }
 
-function runningTask(cluster: Cluster, name: string): DemoTask | undefined {
-  const serviceId = cluster.serviceIdByName.get(name)
-  if (serviceId === undefined) return undefined
-  const running = [...cluster.tasksOf(serviceId)].filter(
+const listRunningTasks = (cluster: Cluster, name: string): DemoTask[] =>
+  [...cluster.tasksOf(cluster.serviceIdByName.get(name) ?? '')].filter(
     (task) => task.state === 'running' && shouldBeRunning(task),
   )
-  return cluster.random.pick(running)
+
+function runningTask(cluster: Cluster, name: string): DemoTask | undefined {
+  return cluster.serviceIdByName.has(name) ? cluster.random.pick(listRunningTasks(cluster, name)) : undefined
 }

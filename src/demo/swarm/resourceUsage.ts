@@ -4,6 +4,7 @@ import { GIB, MIB } from '../../shared/util/unitSizes.ts'
 import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
+import { runsOutOfMemory } from '../tour.ts'
 import type { Cluster } from './cluster.ts'
 
 export interface ContainerLoad {
@@ -151,7 +152,7 @@ function memoryAt(name: string, task: DemoTask, at: number): number {
   const age = at - (task.startedMs ?? at * 1000) / 1000
   // shop_checkout simulates a memory leak that repeatedly ends in a crash.
   const cycle = ((age % 200) + 200) % 200
-  const leaked = name === 'shop_checkout' && limit > 0 ? (0.5 + cycle / 420) * limit : null
+  const leaked = runsOutOfMemory(task) ? (0.5 + cycle / 420) * limit : null
   const warmUp = age < 0 ? 1 : 1 - 0.4 * Math.exp(-age / 40)
   const demandBytes = leaked ?? averageMib * MIB * (0.9 + 0.1 * wave.at(at)) * warmUp
   return Math.round(limit > 0 ? Math.min(demandBytes, limit * 0.99) : demandBytes)

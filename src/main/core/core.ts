@@ -1,4 +1,5 @@
 // The services that every feature builds on: the store, the connections and the cluster state.
+import { hasTourSize } from '../../demo/tour.ts'
 import type { Caller } from '../../shared/contract/index.ts'
 import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
@@ -26,6 +27,8 @@ export interface Core {
   readonly nodeConnections: AllNodeConnections
   readonly work: WorkTracker
   readonly wake: WakeDetector
+  /** Whether the cluster must use nothing real. Without background jobs, as in tests, a demo is an ordinary cluster. */
+  readonly isIsolatedDemo: (connectionId: string | undefined) => boolean
 }
 
 /** Throws AppError `store.failed` if the saved data cannot be opened. */
@@ -55,7 +58,7 @@ export async function openCore(
       deps.startDemo ??
       (async (size) => {
         const { startDemoEngine } = await import('../../demo/engine.ts')
-        return startDemoEngine(size)
+        return startDemoEngine({ ...size, isTour: deps.worksInBackground === true && hasTourSize(size) })
       }),
   }
   const lateNodeConnections = lateBinding<AllNodeConnections>('nodeConnections')
@@ -86,6 +89,8 @@ export async function openCore(
     nodeConnections,
     work: new WorkTracker(),
     wake,
+    isIsolatedDemo: (connectionId) =>
+      deps.worksInBackground === true && clusters.all().some(({ id, demo }) => demo && id === connectionId),
     close: () => {
       wake.close()
       stopConnecting()

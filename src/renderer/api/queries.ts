@@ -47,10 +47,10 @@ export const backgroundQuery = (client: Client) =>
     refetchInterval: 15_000,
   })
 
-export const templatesQuery = (client: Client) =>
+export const templatesQuery = (client: Client, connectionId: string) =>
   queryOptions({
-    queryKey: keys.templates,
-    queryFn: ({ signal }) => client.templates.list(undefined, { signal }),
+    queryKey: [...keys.templates, connectionId],
+    queryFn: ({ signal }) => client.templates.list({ connectionId }, { signal }),
   })
 
 /** The Docker endpoints that were discovered on this computer and can be added as connections. */

@@ -13,10 +13,14 @@ import { command, query } from './defineMethod.ts'
 import { scopedByField, stackIndependent } from './stackAccessRules.ts'
 
 export const templatesContract = {
-  list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalog) }), {
-    clusters: 'none',
-    stacks: stackIndependent,
-  }),
+  list: query(
+    z.object({ connectionId: z.string() }).optional(),
+    z.object({ templates: z.array(templateEntry), catalogues: z.array(catalog) }),
+    {
+      clusters: 'none',
+      stacks: stackIndependent,
+    },
+  ),
   /**
    * Clones a catalog, even if it was added before. Throws AppError `input.invalid` if the catalog has
    * no templates. `git.*` errors are rethrown.

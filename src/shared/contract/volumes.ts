@@ -101,7 +101,10 @@ export const volumesContract = {
     onConnection.extend({ options: z.record(z.string().max(100), z.string().max(4000)) }),
     z.boolean(),
   ),
-  profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
+  /** All real clusters share one list. The demo has a sample instead. */
+  profiles: query(z.object({ connectionId: z.string().optional() }).optional(), z.array(shareProfile), {
+    clusters: 'none',
+  }),
   /**
    * Saves a network share as a profile. If `password` is omitted, an existing profile keeps its password, and
    * a new one copies it from the profile `passwordOf`.

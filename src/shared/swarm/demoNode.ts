@@ -1,2 +1,4 @@
 /** The HTTP header that selects which demo node handles a request. The default is the first node. */
 export const demoNodeHeader = 'swarmdeck-demo-node'
+
+export const DEMO_IS_OFFLINE = 'The demo does not connect to real servers'

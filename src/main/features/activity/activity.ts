@@ -12,7 +12,7 @@ import type { ActivityStore, ActivityFilter } from './activityStore.ts'
 import { recordClusterActivity, type ContainerExit } from './recordClusterActivity.ts'
 import { recordRevisions, type RevisionSource } from './recordRevisions.ts'
 
-type OnOomKill = (serviceId: string, at: number) => void
+type OnOomKill = (serviceId: string, at: number, memoryLimit?: number) => void
 
 export interface ActivityDeps {
   /** A demo cluster gets an in-memory store. */

@@ -23,10 +23,9 @@ export function createActivityFeature({ store, clusters, nodeConnections, deps }
     containerEnd: async (id, taskId, signal, onOomKill) => {
       const host = nodeConnections.host.bind(nodeConnections)
       const exit = await readContainerExit({ clusters, nodeConnections: { host } }, id, taskId, signal)
-      // Do not record OOM kills in the demo, because its container exits are simulated.
-      if (exit.outOfMemory && !clusters.connection(id).demo) {
+      if (exit.outOfMemory) {
         const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - exit.endedAt
-        onOomKill(exit.serviceId, Date.now() - age)
+        onOomKill(exit.serviceId, Date.now() - age, exit.memoryLimit)
       }
       return exit
     },

@@ -63,7 +63,7 @@ export type { ReceiveWebhook } from './webhooks/index.ts'
 interface AppsFeatureDeps {
   readonly git: GitDeps
   /** Credentials for external registries. */
-  readonly logins: ActionTools['logins']
+  readonly loginsOf: (connectionId: string) => ActionTools['logins']
   readonly stacks: StackActionTools['stacks']
   readonly contexts: ExpiringStore<BuildContext>
   readonly run: RunAction
@@ -90,7 +90,7 @@ export function createAppsFeature(
   core: Core,
   {
     git,
-    logins,
+    loginsOf,
     stacks,
     contexts,
     run: runAction,
@@ -205,7 +205,7 @@ export function createAppsFeature(
       logins: (image: string) =>
         isInSwarmRegistry(image)
           ? readRegistryAuth(previewTools({ id, name }), abortAfter(2 * BACKGROUND_TIMEOUT_MS))
-          : logins(image),
+          : loginsOf(id)(image),
     }),
     handlers: {
       previews: previews.handlers,

@@ -42,14 +42,14 @@ test('the demo’s rules, runs and backups are separate from real ones, and are 
 
   let reading: BackupOverview | undefined
   for await (reading of client.backups.read({ connectionId })) if (reading.ended) break
-  expect(reading?.data.find(({ name }) => name === 'auth_db')?.copies).toHaveLength(2)
+  expect(reading?.data.find(({ name }) => name === 'auth_db')?.copies).toHaveLength(1)
   const complete = { stack: null, missingCount: 0, lostCount: 0 }
-  expect(await client.backups.definitions({ connectionId })).toMatchObject([complete, complete])
+  expect(await client.backups.definitions({ connectionId })).toMatchObject([complete])
   const samples = await rules()
   expect(samples).toHaveLength(5)
   expect(Object.fromEntries(samples.map(({ name, last }) => [name, last?.outcome]))).toMatchObject({
     'Back up all data': 'done',
-    'Clear expired sessions': 'failed',
+    'Clear expired sessions': 'done',
   })
   expect(await client.backups.destinations({})).toMatchObject([{ copies: 0 }])
   expect(readdirSync(path)).toEqual(realFiles)

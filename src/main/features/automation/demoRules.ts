@@ -1,13 +1,14 @@
-// Sample rules for the demo swarm. Their history and backups are produced by actually running them. To keep
-// startup fast, the rules are created only when the demo's rules or backups are first requested. They are
+// Sample rules for the demo swarm. Their history and backups are produced by actually running them. They are
 // removed when Swarmdeck quits.
+import { hasTourSize } from '../../../demo/tour.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { contract, type Handlers } from '../../../shared/contract/index.ts'
+import { contract, type Client, type Handlers } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { RunningWork } from '../../core/jobs/runningWork.ts'
+import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
 
 interface Sample {
   readonly name: string
@@ -15,7 +16,7 @@ interface Sample {
   readonly schedule?: string
   readonly action: ActionInput
   readonly on?: boolean
-  readonly runs?: number
+  readonly runsAtStart?: boolean
 }
 
 const SAMPLES: readonly Sample[] = [
@@ -23,18 +24,13 @@ const SAMPLES: readonly Sample[] = [
     name: 'Back up all data',
     schedule: 'daily at 02:00',
     action: { kind: 'backup.create', sources: [], destination: DEMO_DESTINATION, keep: { copies: 7 } },
-    runs: 2,
+    runsAtStart: true,
   },
   {
     name: 'Clear expired sessions',
     schedule: 'daily at 04:30',
-    // This sample rule fails on purpose: it refers to a secret that does not exist.
-    action: {
-      kind: 'service.exec',
-      service: 'shop_api',
-      command: 'echo Connecting to the session store && cat /run/secrets/session_store',
-    },
-    runs: 1,
+    action: { kind: 'service.exec', service: 'shop_api', command: 'echo Cleared 214 sessions' },
+    runsAtStart: true,
   },
   {
     name: 'Scale shop_web to 6 for the day',
@@ -55,9 +51,14 @@ const idOf = (sample: Sample): string => `00000000-0000-4000-8000-00000000000${S
 
 const RUN_TIMEOUT_MS = 60_000
 
-export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Handlers) {
+export function openDemoRules(
+  { deps, clusters, self, work, isIsolatedDemo }: Core,
+  handlers: Handlers,
+  seedRevisions: (client: Client, connectionId: string, swarmId: string) => Promise<void>,
+) {
   const client = localClient(contract, handlers, { ...self, user: 'demo' })
   const started = new Map<string, { readonly created: Promise<void>; readonly ran: Promise<unknown> }>()
+  const seeding = new Map<string, Promise<void>>()
   let isClosed = false
 
   // Ignore errors, because at startup there are usually no sample rules to remove.
@@ -84,7 +85,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   const run = async (connectionId: string, sample: Sample): Promise<void> => {
     const id = idOf(sample)
     const signal = withTimeout(work.signal, RUN_TIMEOUT_MS)
-    for (let count = 0; count < (sample.runs ?? 0) && !signal.aborted; count++) {
+    if (sample.runsAtStart === true && !signal.aborted) {
       await client.automation.run({ id })
       for await (const { runs } of client.automation.watch({ connectionId, runsOf: id }, { signal }))
         if (runs[0]?.outcome !== 'running') break
@@ -92,17 +93,18 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   }
 
   function report(error: unknown): void {
-    if (!isClosed) deps.log('warn', 'A demo rule could not be set up', { error: String(error) })
+    if (!isClosed) deps.log('warn', 'A demo sample could not be set up', { error: String(error) })
   }
 
+  const isTour = (connectionId: string): boolean =>
+    deps.worksInBackground === true &&
+    !isClosed &&
+    clusters
+      .all()
+      .some(({ id, endpoint }) => id === connectionId && endpoint.kind === 'demo' && hasTourSize(endpoint))
+
   const start = (connectionId: string) => {
-    const connection = clusters.all().find(({ id }) => id === connectionId)
-    // The samples refer to services that exist only in the standard demo. Earlier releases saved it with 12.
-    const hasSamples =
-      connection?.endpoint.kind === 'demo' &&
-      [12, 15].includes(connection.endpoint.services) &&
-      !connection.readOnly
-    if (!hasSamples || deps.worksInBackground !== true || isClosed) return undefined
+    if (!isTour(connectionId) || clusters.connection(connectionId).readOnly) return undefined
     if (!started.has(connectionId)) {
       const created = create(connectionId).catch(report)
       const ran = created.then(() =>
@@ -115,6 +117,18 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
 
   const withSamples: Handlers = {
     ...handlers,
+    // An early change must wait for the stack's file, in which it is saved.
+    actions: {
+      ...handlers.actions,
+      preview: async (input, context) => {
+        await seeding.get(input.connectionId)
+        return handlers.actions.preview(input, context)
+      },
+      run: async (input, context) => {
+        await seeding.get(input.connectionId)
+        return handlers.actions.run(input, context)
+      },
+    },
     automation: {
       ...handlers.automation,
       async *watch(input, context) {
@@ -136,6 +150,21 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
   }
   return {
     handlers: withSamples,
+    /** Adds the samples when the demo starts. Returns an unsubscribe function. */
+    follow: (connectionId: string, feed: ClusterFeed): (() => void) => {
+      if (!isIsolatedDemo(connectionId)) return () => {}
+      let seededFor: string | undefined
+      return feed.onChange(() => {
+        const { info, nodes } = feed.state
+        // Reconnecting starts a new simulation, whose nodes have new creation times.
+        const createdAt = nodes.get(info?.nodeId ?? '')?.createdAt
+        if (!feed.fresh || info === null || createdAt === undefined || createdAt === seededFor) return
+        seededFor = createdAt
+        if (!isTour(connectionId)) return
+        const seeded = seedRevisions(client, connectionId, info.swarmId).then(() => void start(connectionId))
+        seeding.set(connectionId, seeded.catch(report))
+      })
+    },
     /**
      * Returns true if the operation runs on the demo swarm. Quitting during such an operation needs no
      * confirmation.

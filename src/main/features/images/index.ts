@@ -17,6 +17,7 @@ import { looksLikeVersion, findNewestTagWithin } from '../../core/images/newestV
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { createRegistryReader } from './registryReader.ts'
 import { recordImageUsage } from './recordImageUsage.ts'
+import { demoTags } from '../../../demo/registryTags.ts'
 import type { ImageTools } from './imageTools.ts'
 import { imageActions } from './actions.ts'
 
@@ -47,7 +48,7 @@ interface ImagesFeatureDeps {
 }
 
 export function createImagesFeature(
-  { deps, store, clusters }: Core,
+  { deps, store, clusters, isIsolatedDemo }: Core,
   { git, logins: getRegistryAuth, tools }: ImagesFeatureDeps,
 ) {
   const contexts = new ExpiringStore<BuildContext>({ label: 'build context' })
@@ -79,8 +80,10 @@ export function createImagesFeature(
       ) => {
         const { registry: host, path, tag } = parseImage(image)
         if (tag === null || !looksLikeVersion(tag)) return image
-        const credentials = decodeRegistryAuth(await getRegistryAuth(image))
         const withTag = (other: string): string => image.replace(/:[^:/]+$/, `:${other}`)
+        if (isIsolatedDemo(connection.id))
+          return withTag(findNewestTagWithin(tag, demoTags(path) ?? [], step, path))
+        const credentials = decodeRegistryAuth(await getRegistryAuth(image))
         const key = `${host}/${path}`
         const cachedTags = isPreview ? previewTags.get(key) : undefined
         const tags = cachedTags ?? (await reader.tags({ registry: host, path }, credentials, signal))

@@ -76,7 +76,7 @@ export class Metrics {
   readonly #collectors = new Map<string, ClusterCollector>()
   readonly #demoLoads = new Map<string, Promise<void>>()
   /** Callbacks that report an out-of-memory kill as a health problem of the cluster, by connection ID. */
-  readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
+  readonly #oomHandlers = new Map<string, (serviceId: string, at: number, memoryLimit?: number) => void>()
   readonly #fullestDisks = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
   #monitored: ReadonlySet<string> = new Set()
@@ -148,9 +148,9 @@ export class Metrics {
    * Records that the kernel killed a task at its memory limit.
    * @param at epoch milliseconds
    */
-  recordOomKill(connectionId: string, serviceId: string, at: number): void {
+  recordOomKill(connectionId: string, serviceId: string, at: number, memoryLimit?: number): void {
     this.#getCollector(connectionId)
-    this.#oomHandlers.get(connectionId)?.(serviceId, at)
+    this.#oomHandlers.get(connectionId)?.(serviceId, at, memoryLimit)
   }
 
   /**
@@ -343,8 +343,9 @@ export class Metrics {
         setPressures(connectionId, [])
       },
     })
-    this.#oomHandlers.set(connectionId, (serviceId, at) => {
-      pressures.recordOomKill(serviceId, at, currentState(connectionId)?.services.get(serviceId)?.memoryLimit)
+    this.#oomHandlers.set(connectionId, (serviceId, at, memoryLimit) => {
+      // Use the container's limit, because the service's limit may have been raised since the kill.
+      pressures.recordOomKill(serviceId, at, memoryLimit)
       publishPressures()
       setTimeout(publishPressures, OOM_REPORT_MS).unref()
     })

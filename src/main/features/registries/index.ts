@@ -17,7 +17,7 @@ export {
 export type { Registries } from './registryCredentials.ts'
 export { decodeRegistryAuth, encodeRegistryAuth } from './registryAuth.ts'
 
-export function createRegistriesFeature({ store, clusters, deps }: Core) {
+export function createRegistriesFeature({ store, clusters, deps, isIsolatedDemo }: Core) {
   const credentials = createRegistries({
     table: createRegistryTable(store.database),
     secrets: store.secrets,
@@ -30,6 +30,11 @@ export function createRegistriesFeature({ store, clusters, deps }: Core) {
   return {
     adoptLogin: credentials.adopt.bind(credentials),
     logins,
+    /** The demo gets no credentials, because a credential helper may contact its provider. */
+    loginsOf:
+      (connectionId: string): RegistryAuthProvider =>
+      async (image) =>
+        isIsolatedDemo(connectionId) ? null : logins(image),
     savedCredentials,
     tools: () => ({ savedCredentials }),
     handlers: { registries: registriesHandlers({ registries: credentials, engine, audit: store.audit }) },

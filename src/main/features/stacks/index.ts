@@ -36,6 +36,7 @@ export type { FailedDeploy } from './revisions/appliedRevision.ts'
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
 export { getSavedVariables, hasAllValues } from './revisions/inheritedVariables.ts'
+export { seedDemoRevisions } from './revisions/demoRevisions.ts'
 export { syncStacks } from './sharedHistory/syncStacks.ts'
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 export { deployPlan } from './deploy/deployStack.ts'
@@ -57,7 +58,7 @@ export { isStoppable, stopStep } from './stopStack.ts'
 export type { StackActionTools } from './stackActionTools.ts'
 
 interface StacksFeatureDeps {
-  readonly logins: ActionTools['logins']
+  readonly loginsOf: (connectionId: string) => ActionTools['logins']
   readonly profiles: ShareProfiles
   readonly scaledByLoad: StackTools['scaledByLoad']
   readonly freeDisk: StackTools['freeDisk']
@@ -68,8 +69,8 @@ const READ_TIMEOUT_MS = 30_000
 const MAINTENANCE_INTERVAL_MS = 10 * 60_000
 
 export function createStacksFeature(
-  { deps, store, clusters, nodeConnections, work }: Core,
-  { logins, profiles, scaledByLoad, freeDisk, prepareReplacement }: StacksFeatureDeps,
+  { deps, store, clusters, nodeConnections, work, isIsolatedDemo }: Core,
+  { loginsOf, profiles, scaledByLoad, freeDisk, prepareReplacement }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
     env: deps.env,
@@ -185,7 +186,7 @@ export function createStacksFeature(
         ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles), sharedHistory),
         ...stackPlanHandlers({
           clusters,
-          logins,
+          loginsOf,
           stacks,
           sharedHistory,
           branches,
@@ -193,7 +194,7 @@ export function createStacksFeature(
           prepareReplacement,
         }),
       },
-      templates: templatesHandlers(library, catalogs),
+      templates: templatesHandlers(library, catalogs, isIsolatedDemo),
     },
   }
 }

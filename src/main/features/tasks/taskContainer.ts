@@ -70,6 +70,7 @@ const exitedContainer = z.object({
     StartedAt: z.iso.datetime({ offset: true }),
     FinishedAt: z.iso.datetime({ offset: true }),
   }),
+  HostConfig: z.object({ Memory: z.number().optional() }).nullish(),
 })
 
 /**
@@ -79,6 +80,7 @@ const exitedContainer = z.object({
 export async function readContainerExit(...args: Parameters<typeof findTaskContainer>): Promise<{
   readonly serviceId: string
   readonly outOfMemory: boolean
+  readonly memoryLimit: number | undefined
   /** Unix time in milliseconds, from the node's clock. */
   readonly startedAt: number
   readonly endedAt: number
@@ -86,10 +88,11 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
   const { engine, id, name, serviceId } = await findTaskContainer(...args)
   const subject = `container of ${name}`
   const raw = await inspectContainer(engine, id, args[3], { about: subject })
-  const { State: state } = parseRecord(exitedContainer, raw, subject)
+  const { State: state, HostConfig } = parseRecord(exitedContainer, raw, subject)
   return {
     serviceId,
     outOfMemory: state.OOMKilled,
+    memoryLimit: HostConfig?.Memory || undefined,
     startedAt: Date.parse(state.StartedAt),
     endedAt: Date.parse(state.FinishedAt),
   }

@@ -39,11 +39,12 @@ export function AppMenuItems({ app, service }: AppMenuItemsProps) {
     <ActionMenuItems
       actions={[
         { label: 'Logs', icon: IconFileText, to: address.appLogs(connectionId, app.name) },
-        url !== null && {
-          label: 'Open site',
-          icon: IconExternalLink,
-          run: () => window.open(url, '_blank', 'noreferrer'),
-        },
+        url !== null &&
+          !isDemo && {
+            label: 'Open site',
+            icon: IconExternalLink,
+            run: () => window.open(url, '_blank', 'noreferrer'),
+          },
         {
           label: 'Deploy latest commit…',
           group: 'deploy',

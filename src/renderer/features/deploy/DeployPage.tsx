@@ -42,7 +42,7 @@ export function DeployPage() {
 function Deploy({ connectionId }: { readonly connectionId: string }) {
   const { client, drafts } = useApi()
   const forms = useDeployForms()
-  const { data, error, refetch } = useQuery(templatesQuery(client))
+  const { data, error, refetch } = useQuery(templatesQuery(client, connectionId))
   const [{ value: draft }] = useDraft(stackDraftKey(connectionId, null))
   const [search, setSearch] = useSearchParams()
   const [text, setText] = useState('')

@@ -62,7 +62,7 @@ export function TemplateGallery({ templates, selected, isFirstDefault }: Templat
             />
           )}
         </div>
-        <Button variant="subtle" onClick={() => openCatalogs()}>
+        <Button variant="subtle" onClick={() => openCatalogs(connectionId)}>
           Catalogs…
         </Button>
       </header>

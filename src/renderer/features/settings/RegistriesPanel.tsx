@@ -265,7 +265,7 @@ function useConnectedClusters(): readonly ClusterRef[] {
   return useMemo(
     () =>
       (list ?? [])
-        .filter(({ glance }) => glance.link.state === 'connected')
+        .filter(({ connection, glance }) => !connection.demo && glance.link.state === 'connected')
         .map(({ connection }) => ({ id: connection.id, name: connection.name })),
     [list],
   )

@@ -23,7 +23,7 @@ export interface MigrateVolumeDialogProps {
 
 export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVolumeDialogProps) {
   const client = useClient()
-  const profiles = useQuery(shareProfilesQuery(client))
+  const profiles = useQuery(shareProfilesQuery(client, connectionId))
   const imageQuery = useQuery(testImageQuery(client, connectionId))
   const services = useClusterSelect((state) => state.services)
   const [to, setTo] = useState('local')

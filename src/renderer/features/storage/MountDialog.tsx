@@ -37,7 +37,7 @@ const defaultSource = ''
 const requiredFields = z.object({ service: z.string().min(1), name: volumeName, target: containerPath })
 
 export function MountDialog({ connectionId, control, services = [], ...preset }: MountDialogProps) {
-  const profiles = useQuery(shareProfilesQuery(useClient()))
+  const profiles = useQuery(shareProfilesQuery(useClient(), connectionId))
   const form = useFormState({
     initial: {
       service: preset.service ?? '',

@@ -42,7 +42,7 @@ export function NewVolumePage() {
   const queryClient = useQueryClient()
   const [search, setSearch] = useSearchParams()
   const client = useClient()
-  const profiles = useQuery(shareProfilesQuery(client))
+  const profiles = useQuery(shareProfilesQuery(client, connectionId))
   const profileId = search.get('profile')
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
   // Prefill the form from the `share` URL parameter, which is set when the user comes from the stack editor.

@@ -61,7 +61,7 @@ const newVolumeOn = (connectionId: string, { id }: ShareProfile): string =>
 
 export function SharesPage() {
   const connectionId = useConnectionId()
-  const profiles = useQuery(shareProfilesQuery(useClient()))
+  const profiles = useQuery(shareProfilesQuery(useClient(), connectionId))
   const newShare = (
     <Button
       variant="default"

@@ -3,10 +3,10 @@ import type { Client } from '../../../shared/contract/index.ts'
 
 export const shareKeys = { profiles: ['share-profiles'] as const }
 
-export const shareProfilesQuery = (client: Client) =>
+export const shareProfilesQuery = (client: Client, connectionId: string) =>
   queryOptions({
-    queryKey: shareKeys.profiles,
-    queryFn: ({ signal }) => client.volumes.profiles({}, { signal }),
+    queryKey: [...shareKeys.profiles, connectionId],
+    queryFn: ({ signal }) => client.volumes.profiles({ connectionId }, { signal }),
   })
 
 /** Fetches the default image for the helper containers that test shares and copy volumes. */

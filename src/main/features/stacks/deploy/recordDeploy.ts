@@ -59,21 +59,9 @@ export async function recordDeploy(
   const isPreviousRunning =
     previousRevision !== null &&
     (previousRevision.revision.outcome === 'converged' || !isFailing(previousRevision, await readState()))
-  const count = (...verbs: readonly string[]): number =>
-    plan.items.filter(({ verb }) => verbs.includes(verb)).length
-  const document: NewRevision['document'] = {
-    source: withoutSecrets(source, pending.secretFiles),
-    secretFiles: [...pending.secretFiles],
-    variables: Object.keys(source.env),
+  const document = {
+    ...toRevisionDocument(pending),
     replaces: isPreviousRunning ? previousRevision.revision.id : null,
-    plan,
-    digests: Object.fromEntries(
-      Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }]),
-    ),
-    images: Object.fromEntries(pending.services.map(({ name, spec }) => [name, imageOf(spec)])),
-    created: count('create'),
-    updated: count('update', 'replace'),
-    removed: count('remove'),
   }
   // Copy the existing secret fingerprints to the new revision. Otherwise, they would be lost when old
   // revisions are pruned.
@@ -150,6 +138,25 @@ export async function recordDeploy(
     return previousRevision === null
       ? null
       : { kind: 'stack.restore', stack, revision: previousRevision.revision.id }
+  }
+}
+
+export function toRevisionDocument(pending: PendingPlan): NewRevision['document'] {
+  const { plan, source } = pending
+  const count = (...verbs: readonly string[]): number =>
+    plan.items.filter(({ verb }) => verbs.includes(verb)).length
+  return {
+    source: withoutSecrets(source, pending.secretFiles),
+    secretFiles: [...pending.secretFiles],
+    variables: Object.keys(source.env),
+    plan,
+    digests: Object.fromEntries(
+      Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }]),
+    ),
+    images: Object.fromEntries(pending.services.map(({ name, spec }) => [name, imageOf(spec)])),
+    created: count('create'),
+    updated: count('update', 'replace'),
+    removed: count('remove'),
   }
 }
 

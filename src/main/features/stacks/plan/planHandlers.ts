@@ -43,7 +43,7 @@ import type { PrepareReplacement } from './replacement.ts'
 
 interface PlanHandlerDeps {
   readonly clusters: Clusters
-  readonly logins: RegistryAuthProvider
+  readonly loginsOf: (connectionId: string) => RegistryAuthProvider
   readonly stacks: StackTools
   readonly sharedHistory: SwarmHistory
   readonly branches: BranchChanges
@@ -74,7 +74,7 @@ const WATCH_POLL_MS = 10_000
 
 export function stackPlanHandlers({
   clusters,
-  logins,
+  loginsOf,
   stacks,
   sharedHistory,
   branches,
@@ -106,7 +106,7 @@ export function stackPlanHandlers({
   const getPlanContext = async (connectionId: string, signal: AbortSignal): Promise<PlanContext> => ({
     engine: await clusters.engine(connectionId, signal),
     state: await clusters.get(connectionId).feed.synced(signal),
-    logins,
+    logins: loginsOf(connectionId),
     stacks,
   })
   const getLastDeployedSource = async (

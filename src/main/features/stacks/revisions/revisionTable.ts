@@ -80,6 +80,8 @@ export interface RevisionTable {
    */
   merge(swarmId: string, stack: string, shared: readonly StoredRevision[]): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void
+  /** Deletes all revisions of a swarm, and returns their IDs. */
+  clear(swarmId: string): string[]
 }
 
 export type NewRevision = Pick<StackRevision, 'stack' | 'who' | 'via' | 'author' | 'commit'> & {
@@ -230,6 +232,13 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
           }
           return changed.length === 0 ? null : dropOldest(swarmId, stack)
         }),
+      ),
+    clear: (swarmId) =>
+      withStoreErrors('remove the revisions', () =>
+        database
+          .prepare('DELETE FROM stack_revisions WHERE swarm_id = ? RETURNING id')
+          .all(swarmId)
+          .map(({ id }) => String(id)),
       ),
     settle: (id, outcome, detail) =>
       withStoreErrors('save the revision', () => {

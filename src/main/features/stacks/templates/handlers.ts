@@ -1,11 +1,17 @@
 import type { Handlers } from '../../../../shared/contract/index.ts'
+import type { Core } from '../../../core/core.ts'
 import type { Catalogs } from './catalogs.ts'
 import { fillTemplate } from './fillTemplate.ts'
 import { loadBuiltInTemplates, type TemplateLibrary } from './templateLibrary.ts'
 
-export const templatesHandlers = (library: TemplateLibrary, catalogs: Catalogs): Handlers['templates'] => ({
-  list: async () => {
-    const addedCatalogs = await catalogs.all()
+export const templatesHandlers = (
+  library: TemplateLibrary,
+  catalogs: Catalogs,
+  isIsolatedDemo: Core['isIsolatedDemo'],
+): Handlers['templates'] => ({
+  list: async (input) => {
+    // Refreshing a catalog, or using its templates, can contact a Git server.
+    const addedCatalogs = isIsolatedDemo(input?.connectionId) ? [] : await catalogs.all()
     catalogs.refreshStale(addedCatalogs)
     const templates = [...(await loadBuiltInTemplates()), ...addedCatalogs.flatMap((each) => each.templates)]
     return {

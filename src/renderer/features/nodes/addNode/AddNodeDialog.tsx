@@ -1,7 +1,8 @@
 // Adds a node over SSH with the setup wizard, or with a join command that the user runs on the server.
 import { Button, Modal, UnstyledButton } from '@mantine/core'
 import { IconServer, IconTerminal2 } from '@tabler/icons-react'
-import { useConnectionId } from '../../../api/clusterHooks.ts'
+import { DEMO_IS_OFFLINE } from '../../../../shared/swarm/demoNode.ts'
+import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
@@ -19,7 +20,8 @@ export function AddNodeDialog({ usesCommand, onUseCommand, onClose }: AddNodeDia
   const connectionId = useConnectionId()
   const setup = useStartSetup()
   const blocked = useDisabledReason('admin')
-  const setupBlocked = useGlobalRoleBlock() ?? blocked
+  const demoBlock = useClusterSelect(({ connection }) => (connection.demo ? DEMO_IS_OFFLINE : null))
+  const setupBlocked = useGlobalRoleBlock() ?? blocked ?? demoBlock
   return (
     <Modal opened onClose={onClose} title="Add a node" size={usesCommand ? 780 : 520} withCloseButton={false}>
       {usesCommand ? (

@@ -15,7 +15,10 @@ export function useCompletionNames(check: StackCheck | null): CompletionNames {
   const networks = useClusterSelect((state) => state.networks)
   const services = useClusterSelect((state) => state.services)
   const nodes = useClusterSelect((state) => state.nodes)
-  const shares = useQuery({ ...shareProfilesQuery(client), enabled: useStacksBlock() === null }).data
+  const shares = useQuery({
+    ...shareProfilesQuery(client, connectionId),
+    enabled: useStacksBlock() === null,
+  }).data
   const { data: objectNames } = useQuery(objectNamesQuery(client, connectionId))
   const { data: volumes } = useQuery(volumeNamesQuery(client, connectionId))
   return useMemo(

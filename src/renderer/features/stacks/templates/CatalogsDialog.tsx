@@ -26,15 +26,16 @@ export const getCatalogName = (url: string): string =>
     .slice(-2)
     .join('/')
 
-export const openCatalogs = (): void => openDialog('Template catalogs', () => <CatalogsDialog />, 560)
+export const openCatalogs = (connectionId: string): void =>
+  openDialog('Template catalogs', () => <CatalogsDialog connectionId={connectionId} />, 560)
 
 const emptyLocation = { url: '', ref: '', path: '' }
 
-function CatalogsDialog() {
+function CatalogsDialog({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const queryClient = useQueryClient()
   const disabledReason = useGlobalRoleBlock()
-  const { data } = useQuery(templatesQuery(client))
+  const { data } = useQuery(templatesQuery(client, connectionId))
   const form = useFormState({
     initial: emptyLocation,
     validate: (location) => validIf(location.url.trim() !== '' && disabledReason === null, location),
