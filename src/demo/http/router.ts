@@ -5,6 +5,7 @@ import { DockerApiError } from '../dockerApiError.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Simulation } from '../simulation.ts'
 import { MAX_API_VERSION, MIN_API_VERSION } from './systemResponses.ts'
+import { isVersionBelow } from '../../shared/util/compareVersions.ts'
 
 export interface RouteContext {
   readonly simulation: Simulation
@@ -67,23 +68,17 @@ function withoutVersion(path: string): string {
   if (!found) return path
   const [, major = '', minor = '', rest = ''] = found
   const version = `${major}.${minor}`
-  if (isOlder(MAX_API_VERSION, version))
+  if (isVersionBelow(MAX_API_VERSION, version))
     throw new DockerApiError(
       400,
       `client version ${version} is too new. Maximum supported API version is ${MAX_API_VERSION}`,
     )
-  if (isOlder(version, MIN_API_VERSION))
+  if (isVersionBelow(version, MIN_API_VERSION))
     throw new DockerApiError(
       400,
       `client version ${version} is too old. Minimum supported API version is ${MIN_API_VERSION}, please upgrade your client to a newer version`,
     )
   return rest
-}
-
-function isOlder(left: string, right: string): boolean {
-  const [leftMajor = 0, leftMinor = 0] = left.split('.').map(Number)
-  const [rightMajor = 0, rightMinor = 0] = right.split('.').map(Number)
-  return leftMajor < rightMajor || (leftMajor === rightMajor && leftMinor < rightMinor)
 }
 
 function decode(part: string): string {

@@ -6,6 +6,7 @@ import { abortAfter } from '../../shared/util/withTimeout.ts'
 import { version } from '../core/version.ts'
 import { openInBrowser, showMessage } from './dialogs.ts'
 import { systemFetch } from './systemFetch.ts'
+import { compareVersions } from '../../shared/util/compareVersions.ts'
 
 const TIMEOUT_MS = 15_000
 const MAX_REDIRECTS = 3
@@ -63,6 +64,6 @@ async function findLatestVersion(releasePage: string): Promise<string> {
 function isNewer(candidate: string, current: string): boolean {
   const [candidateNumber = '', candidatePrerelease] = candidate.split('-')
   const [currentNumber = '', currentPrerelease] = current.split('-')
-  const order = candidateNumber.localeCompare(currentNumber, 'en', { numeric: true })
+  const order = compareVersions(candidateNumber, currentNumber)
   return order > 0 || (order === 0 && candidatePrerelease === undefined && currentPrerelease !== undefined)
 }

@@ -5,8 +5,8 @@ import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { requestJson, type ReadRequest } from './readRequests.ts'
 import type { Engine } from './engine.ts'
 import { list, parseRecord, numberOrZero } from './fieldSchemas.ts'
-import { compareApi } from './connection/negotiateApiVersion.ts'
 import { retry } from '../jobs/waitUntil.ts'
+import { compareVersions } from '../../../shared/util/compareVersions.ts'
 
 export type DiskUsageType = 'image' | 'container' | 'volume' | 'build-cache'
 
@@ -92,7 +92,7 @@ async function requestDiskUsage(
   types: readonly DiskUsageType[],
   signal: AbortSignal,
 ): Promise<DockerDiskUsage> {
-  const supports = (api: string): boolean => compareApi(engine.apiVersion, api) >= 0
+  const supports = (api: string): boolean => compareVersions(engine.apiVersion, api) >= 0
   const query = {
     ...(supports('1.42') ? { type: types } : {}),
     ...(supports('1.52') ? { verbose: true } : {}),

@@ -1,5 +1,6 @@
 // Parses image tags as versions and finds newer tags of the same variant.
 import type { NewerTag } from '../../../shared/model/containers/image.ts'
+import { compareVersions } from '../../../shared/util/compareVersions.ts'
 
 type UpgradeLevel = NonNullable<NewerTag['step']>
 
@@ -96,18 +97,15 @@ function findNewerVersions(
   return tags
     .flatMap((each) => {
       const version = parseVersion(each, path)
-      if (version?.kind !== current.kind || compareVersions(version, current) <= 0) return []
-      if (compare(version.alpine, current.alpine) < 0) return []
+      if (version?.kind !== current.kind || compareTags(version, current) <= 0) return []
+      if (compareVersions(version.alpine, current.alpine, version.alpine.length) < 0) return []
       const changed = version.numbers.findIndex((number, position) => number !== current.numbers[position])
       return [{ ...version, step: current.steps[changed] ?? 'patch' }]
     })
-    .sort((a, b) => compareVersions(b, a))
+    .sort((a, b) => compareTags(b, a))
 }
 
-const compareVersions = (a: Version, b: Version): number =>
-  compare(a.numbers, b.numbers) || compare(a.alpine, b.alpine) || compare(a.builds, b.builds)
-
-function compare(a: readonly number[], b: readonly number[]): number {
-  const index = a.findIndex((number, position) => number !== b[position])
-  return index === -1 ? 0 : (a[index] ?? 0) - (b[index] ?? 0)
-}
+const compareTags = (a: Version, b: Version): number =>
+  compareVersions(a.numbers, b.numbers) ||
+  compareVersions(a.alpine, b.alpine, a.alpine.length) ||
+  compareVersions(a.builds, b.builds)

@@ -5,6 +5,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readInfo, inspectSwarm } from '../docker/api/system.ts'
 import type { LogContext } from './logContext.ts'
+import { isVersionBelow } from '../../../shared/util/compareVersions.ts'
 
 export interface LogDriver {
   readonly name: string
@@ -65,10 +66,7 @@ export async function getDefaultDriver(
  * logging), which requires version 20.10 or later.
  */
 const READABLE_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
-const supportsDualLogging = (version: string): boolean => {
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  return major > 20 || (major === 20 && minor >= 10)
-}
+const supportsDualLogging = (version: string): boolean => !isVersionBelow(version, '20.10')
 
 /**
  * Returns null if the logs are readable.

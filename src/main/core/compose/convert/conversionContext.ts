@@ -68,10 +68,4 @@ export const ifDefined = (key: string, value: unknown): Record<string, unknown> 
 export const sortedBy = <T>(items: readonly T[], key: (item: T) => string): T[] =>
   items.toSorted((a, b) => Buffer.compare(Buffer.from(key(a)), Buffer.from(key(b))))
 
-export function isApiAtLeast(apiVersion: string, minimum: string): boolean {
-  const [major = 0, minor = 0] = apiVersion.split('.').map(Number)
-  const [minMajor = 0, minMinor = 0] = minimum.split('.').map(Number)
-  return major === minMajor ? minor >= minMinor : major > minMajor
-}
-
 export const nonEmpty = (value: string | undefined): string | undefined => (value === '' ? undefined : value)

@@ -1,7 +1,6 @@
 // Converts the stack's networks and each service's network attachments.
 import type { ComposeNetwork, ComposeService } from '../composeFile.ts'
 import {
-  isApiAtLeast,
   type ConversionContext,
   engineName,
   type Json,
@@ -10,6 +9,7 @@ import {
   sortedBy,
   fieldIfNotEmpty,
 } from './conversionContext.ts'
+import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
 
 const implicitDefault: ComposeNetwork = {}
 
@@ -46,8 +46,8 @@ function networkBody({ stack, apiVersion }: ConversionContext, name: string, net
   return {
     // These two fields have no effect. They are sent to older API versions only to match the Docker CLI of
     // that release.
-    ...(isApiAtLeast(apiVersion, '1.44') ? {} : { CheckDuplicate: false }),
-    ...(isApiAtLeast(apiVersion, '1.48') ? {} : { EnableIPv6: false }),
+    ...(isVersionBelow(apiVersion, '1.44') ? { CheckDuplicate: false } : {}),
+    ...(isVersionBelow(apiVersion, '1.48') ? { EnableIPv6: false } : {}),
     Driver: nonEmpty(network.driver) ?? 'overlay',
     Scope: '',
     IPAM: ipamOf(network),

@@ -17,7 +17,6 @@ import {
   withStackLabel,
   fieldIfNotEmpty,
   sortedBy,
-  isApiAtLeast,
   scopedName,
 } from './conversionContext.ts'
 import {
@@ -32,6 +31,7 @@ import { credentialSpec, convertObjectReferences } from './secretsAndConfigs.ts'
 import { convertAttachments } from './networks.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
 
 /** The spec has the image as written in the file. The digest is looked up later, during the deploy. */
 export function serviceSpec(context: ConversionContext, service: ComposeService): Json {
@@ -70,7 +70,7 @@ function containerSpec(context: ConversionContext, service: ComposeService): Jso
     Privileges: {
       CredentialSpec: credentialSpec(context, service),
       SELinuxContext: null,
-      ...(isApiAtLeast(context.apiVersion, '1.44') ? { NoNewPrivileges: false } : {}),
+      ...(isVersionBelow(context.apiVersion, '1.44') ? {} : { NoNewPrivileges: false }),
     },
     ...fieldIfNotEmpty('Mounts', mountsOf(context, service)),
     ...ifDefined('Healthcheck', healthcheckOf(context, service)),

@@ -3,7 +3,7 @@ import net from 'node:net'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
 import { TransportAgent } from '../transport/transportAgent.ts'
-import { compareApi, negotiate, MAX_API_VERSION, selectApiVersion, ping } from './negotiateApiVersion.ts'
+import { negotiate, MAX_API_VERSION, selectApiVersion, ping } from './negotiateApiVersion.ts'
 
 const servers: net.Server[] = []
 afterEach(() => {
@@ -39,11 +39,6 @@ describe('the API version', () => {
     expect(() => selectApiVersion({ Version: '99', ApiVersion: '2.5', MinAPIVersion: '2.0' })).toThrow(
       expect.objectContaining({ code: 'docker.tooNew' }),
     )
-  })
-  it('is compared numerically', () => {
-    expect(compareApi('1.9', '1.41')).toBeLessThan(0)
-    expect(compareApi('1.41', '1.41')).toBe(0)
-    expect(compareApi('2.0', '1.99')).toBeGreaterThan(0)
   })
 })
 

@@ -3,6 +3,7 @@ import http from 'node:http'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { tryParseJson } from '../../platform/tryParseJson.ts'
+import { compareVersions } from '../../../../shared/util/compareVersions.ts'
 
 /** The API version of Docker 20.10. Older versions do not support `GET /services?status=true`. */
 export const MIN_API_VERSION = '1.41'
@@ -46,26 +47,22 @@ export function selectApiVersion(engine: {
 }): NegotiatedVersions {
   const { Version: engineVersion, ApiVersion: newest, MinAPIVersion: oldest } = engine
   const details = { engineVersion, apiVersion: newest, minApiVersion: oldest ?? null }
-  if (compareApi(newest, MIN_API_VERSION) < 0)
+  if (compareVersions(newest, MIN_API_VERSION) < 0)
     throw new AppError(
       'docker.tooOld',
       `Docker ${engineVersion} only supports API versions up to ${newest}. Swarmdeck requires ${MIN_API_VERSION} or newer.`,
       { details },
     )
-  if (oldest && compareApi(oldest, MAX_API_VERSION) > 0)
+  if (oldest && compareVersions(oldest, MAX_API_VERSION) > 0)
     throw new AppError(
       'docker.tooNew',
       `Docker ${engineVersion} requires API ${oldest} or newer. This version of Swarmdeck supports up to ${MAX_API_VERSION}.`,
       { details },
     )
-  return { apiVersion: compareApi(newest, MAX_API_VERSION) < 0 ? newest : MAX_API_VERSION, engineVersion }
-}
-
-/** Returns a negative number if `a` is older than `b`. */
-export function compareApi(a: string, b: string): number {
-  const [majorA = 0, minorA = 0] = a.split('.').map(Number)
-  const [majorB = 0, minorB = 0] = b.split('.').map(Number)
-  return majorA - majorB || minorA - minorB
+  return {
+    apiVersion: compareVersions(newest, MAX_API_VERSION) < 0 ? newest : MAX_API_VERSION,
+    engineVersion,
+  }
 }
 
 /** Sends `GET /_ping` and returns the round-trip time in milliseconds. */

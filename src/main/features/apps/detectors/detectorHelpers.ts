@@ -1,6 +1,7 @@
 // Types and Dockerfile helpers shared by the language detectors.
 import { AppError } from '../../../../shared/errors.ts'
 import type { AppPlan, AppOverrides } from '../../../../shared/model/apps/app.ts'
+import { compareVersions } from '../../../../shared/util/compareVersions.ts'
 
 export interface AppFolder {
   /** Relative paths of all files, separated by `/`. */
@@ -119,7 +120,7 @@ export function findNewestVersion(
   const satisfiesRange = (version: string): boolean =>
     alternatives.some((part) =>
       [...part.matchAll(/([<>=^~!]*)\s*v?(\d+(?:\.\d+)*)/g)].every(([, sign = '', bound = '']) => {
-        const order = compareVersions(version, bound, depth)
+        const order = compareVersions(version, bound, Math.min(depth, bound.split('.').length))
         if (sign.startsWith('!')) return order !== 0
         if (sign.startsWith('>')) return order >= 0
         // `<3.13` and `<3.13.0` exclude 3.13, but `<3.13.5` does not.
@@ -139,13 +140,6 @@ export function findNewestVersion(
       .join('.') ??
     knownVersions[0]
   )
-}
-
-/** Compares the first `depth` components of two versions. Components missing from either are ignored. */
-function compareVersions(one: string, other: string, depth: number): number {
-  const others = other.split('.').slice(0, depth)
-  const difference = one.split('.').map((part, index) => Number(part) - Number(others[index] ?? part))
-  return difference.find((each) => each !== 0) ?? 0
 }
 
 /** Finds a hard-coded listen port in source code. */

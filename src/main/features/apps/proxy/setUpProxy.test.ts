@@ -6,7 +6,7 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { byId, manager, nodeOf, serviceOf } from '../../../../testing/services/swarmFixtures.ts'
-import { isOlder, previewProxy } from './setUpProxy.ts'
+import { previewProxy } from './setUpProxy.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
 const published = (port: number, mode: 'ingress' | 'host'): Pick<Service, 'ports'> => ({
@@ -42,7 +42,6 @@ test('rejects an old Docker version, a worker node and a second Traefik', async 
   await expect(preview([serviceOf('edge_traefik', { image: 'traefik:v3.2.1' })])).rejects.toThrow(
     'edge_traefik already runs Traefik',
   )
-  expect(['19.03.0', '20.10.24+dfsg1', '28.5.2', ''].filter((each) => isOlder(each, '19.03'))).toEqual([])
 })
 
 test('creates the network and the service, in that order', async () => {

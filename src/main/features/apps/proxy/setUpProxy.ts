@@ -33,6 +33,7 @@ import { createNetwork } from '../../networks/index.ts'
 import { updateServiceSpec, createService } from '../../services/index.ts'
 import { inspectNodes } from '../../stacks/index.ts'
 import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
+import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
 
 type SetUpProxy = ActionOf<'app.proxy'>
 
@@ -61,7 +62,8 @@ function resolveProxyContext(
       field: 'node',
       hint: 'Choose another manager, or activate this node.',
     })
-  if (isOlder(node.engineVersion, minEngineVersion))
+  // An unknown version counts as new enough.
+  if (/^\d/.test(node.engineVersion) && isVersionBelow(node.engineVersion, minEngineVersion))
     throw new AppError(
       'input.invalid',
       `${proxyVersion} needs Docker Engine ${minEngineVersion} or newer; ${hostname} has ${node.engineVersion}.`,
@@ -85,13 +87,6 @@ function resolveProxyContext(
     )
   const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
   return { node, existing, hasNetwork }
-}
-
-/** Compares versions such as `20.10.24` and `19.03`. An unknown version counts as new enough. */
-export function isOlder(version: string, minVersion: string): boolean {
-  const [major = NaN, minor = 0] = version.split('.').map((part) => parseInt(part, 10))
-  const [minMajor = 0, minMinor = 0] = minVersion.split('.').map(Number)
-  return major < minMajor || (major === minMajor && minor < minMinor)
 }
 
 /** Throws AppError `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */

@@ -9,8 +9,8 @@ import { compareAddresses, subnetFindings, uniqueAddresses } from './findings/ad
 import { identityFinding } from './findings/duplicateServers.ts'
 import { hostnameFinding, mtuFinding, renameRemedy } from './findings/network.ts'
 import { swarmFinding, extractSwarmError } from './findings/swarmMembership.ts'
-import { compareVersions, releaseIndex } from './findings/compareVersions.ts'
 import type { ComparisonContext } from './probes.ts'
+import { compareVersions } from '../../../../shared/util/compareVersions.ts'
 
 /** A server that was inspected successfully. */
 export interface Peer extends RemedyTarget {
@@ -115,4 +115,13 @@ function compareHostnames(peer: Peer, others: readonly Peer[]): Finding {
     'These servers would be indistinguishable in lists, logs and node.hostname constraints.',
     [renameRemedy(peer, peer.facts, peer.facts.hostname)],
   )
+}
+
+/**
+ * Converts a Docker version to a number that increases by 1 with each major release. Docker jumped from 20.10
+ * to 23, so 20.10 maps to 22. All older releases map to 21.
+ */
+function releaseIndex(version: string): number {
+  const major = Number.parseInt(version, 10)
+  return major >= 23 ? major : major >= 20 ? 22 : 21
 }

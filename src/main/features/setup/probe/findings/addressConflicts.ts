@@ -4,7 +4,7 @@ import type { ComparisonContext } from '../probes.ts'
 import { blocking, warning, type RemedyTarget } from './finding.ts'
 import { upgradeDockerRemedy } from './dockerPackages.ts'
 import { addressFinding } from './network.ts'
-import { isVersionBelow } from './compareVersions.ts'
+import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
 import { findPoolOverlaps } from '../../addressPools.ts'
 import { formatList } from '../../../../core/actions/previewText.ts'
 

@@ -14,7 +14,7 @@ import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
 import { upgradeDockerRemedy, installDockerRemedy, removePodmanDockerRemedy } from './dockerPackages.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { getDockerModuleCommands } from './kernelModules.ts'
-import { isVersionBelow } from './compareVersions.ts'
+import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
 
 export const formatDockerVersion = ({
   docker: { version, apiVersion },

@@ -12,7 +12,7 @@ import {
 } from './finding.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { getDockerModuleCommands } from './kernelModules.ts'
-import { isVersionBelow } from './compareVersions.ts'
+import { isVersionBelow } from '../../../../../shared/util/compareVersions.ts'
 import { LOG_LIMIT } from '../../../../../shared/services/logLimit.ts'
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
