@@ -2,10 +2,10 @@
 // set was small, because losing it barely changes the backup's size.
 import { zstdDecompressSync } from 'node:zlib'
 import type { DataKind } from '../../../../shared/storage/backup.ts'
+import { BLOCK_BYTES, padded, readNumber, readText } from '../tarHeader.ts'
 
 /** A backup that is larger than this when uncompressed is assumed to contain data and is not inspected. */
 export const MAX_INSPECTED_BYTES = 32 * 1024
-const TAR_BLOCK_BYTES = 512
 
 export class EmptinessCheck {
   readonly #kind: DataKind
@@ -45,12 +45,12 @@ export function isEmptyDump(kind: DataKind, dump: Buffer): boolean {
 
 function hasOnlyFolders(tar: Buffer): boolean {
   let offset = 0
-  while (offset + TAR_BLOCK_BYTES <= tar.length) {
-    if (tar[offset] === 0) return true
+  while (offset + BLOCK_BYTES <= tar.length) {
+    const header = tar.subarray(offset)
+    if (header[0] === 0) return true
     // Tar entry type `5` is a folder. Types `x`, `g` and `L` hold only metadata.
-    if (!'5xgL'.includes(tar.toString('latin1', offset + 156, offset + 157))) return false
-    const size = Number.parseInt(tar.toString('latin1', offset + 124, offset + 136), 8)
-    offset += TAR_BLOCK_BYTES * (1 + Math.ceil(Math.abs(size) / TAR_BLOCK_BYTES))
+    if (!/[5xgL]/.test(readText(header, 'type'))) return false
+    offset += BLOCK_BYTES + padded(Math.abs(readNumber(header, 'size')))
   }
   return false
 }

@@ -2,6 +2,7 @@
 import { quoteBytes } from '../../storage/index.ts'
 import type { BackupEntry } from '../backupTypes.ts'
 import { filterTar, TAR_END } from '../sqlite/filterTar.ts'
+import { BLOCK_BYTES, getField, readNumber, type TarField } from '../tarHeader.ts'
 
 /** The work that remains after the extraction. */
 export interface TarFixes {
@@ -11,21 +12,6 @@ export interface TarFixes {
   readonly modes: string[]
 }
 
-const HEADER_BYTES = 512
-/** The start and end of each field in a header. */
-const FIELDS = {
-  mode: [100, 108],
-  uid: [108, 116],
-  gid: [116, 124],
-  size: [124, 136],
-  checksum: [148, 156],
-  type: [156, 157],
-  ownerNames: [265, 329],
-} as const
-
-/** A large number is binary, and marked by the first bit. */
-const toNumber = (bytes: Buffer): number =>
-  bytes[0] === 0x80 ? bytes.readUIntBE(bytes.length - 6, 6) : Number.parseInt(bytes.toString(), 8) || 0
 const toOctal = (value: number): string => `${value.toString(8).padStart(7, '0')}\0`
 
 /**
@@ -38,9 +24,9 @@ export async function* toPortableTar(
   { folders, modes }: TarFixes = { folders: [], modes: [] },
 ): AsyncGenerator<Uint8Array> {
   yield* filterTar(archive, (name, headers, pax) => {
-    const header = headers.subarray(-HEADER_BYTES)
-    const field = (key: keyof typeof FIELDS): Buffer => header.subarray(...FIELDS[key])
-    const number = (key: keyof typeof FIELDS): number => Number(pax.get(key) ?? toNumber(field(key)))
+    const header = headers.subarray(-BLOCK_BYTES)
+    const field = (key: TarField): Buffer => getField(header, key)
+    const number = (key: TarField): number => Number(pax.get(key) ?? readNumber(header, key))
     const [isFolder, mode] = [field('type').toString() === '5', number('mode') & 0o7777]
     const path = Buffer.from(name, 'latin1').toString().split('/').filter(Boolean).slice(1).join('/')
     onEntry({ path, isFolder, owner: `${number('uid')}:${number('gid')}`, mode })

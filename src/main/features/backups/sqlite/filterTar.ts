@@ -1,29 +1,21 @@
 // Removes entries from a tar archive, and leaves the others byte for byte. tar-stream cannot
 // do that: it alters names that are not UTF-8, and binary attributes such as file capabilities.
-const BLOCK_BYTES = 512
+import { BLOCK_BYTES, padded, readNumber, readText } from '../tarHeader.ts'
+
 const PAX_HEADER = 'x'
 const LONG_NAME = 'L'
 const LONG_LINK = 'K'
 
 export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES)
 
-const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
-const readField = (header: Buffer, start: number, length: number): string =>
-  header.toString('latin1', start, start + length).split('\0', 1)[0] ?? ''
-
-/** GNU and BusyBox tar write a size of 8 GiB or more as a binary number. */
-const readSize = (header: Buffer): number =>
-  header[124] === 0x80 ? header.readUIntBE(130, 6) : Number.parseInt(readField(header, 124, 12), 8) || 0
-
 /** Returns the fields of the extended headers that precede an entry, with their PAX names. */
 function parseExtended(headers: Buffer): Array<[string, string]> {
   if (headers.length === 0) return []
-  const [type, size] = [readField(headers, 156, 1), readSize(headers)]
+  const [type, size] = [readText(headers, 'type'), readNumber(headers, 'size')]
   const rest = parseExtended(headers.subarray(BLOCK_BYTES + padded(size)))
-  if (type === LONG_NAME) return [['path', readField(headers, BLOCK_BYTES, size)], ...rest]
-  return type === PAX_HEADER
-    ? [...parsePax(headers.toString('latin1', BLOCK_BYTES, BLOCK_BYTES + size)), ...rest]
-    : rest
+  const text = headers.toString('latin1', BLOCK_BYTES, BLOCK_BYTES + size)
+  if (type === LONG_NAME) return [['path', text.split('\0', 1)[0] ?? ''], ...rest]
+  return type === PAX_HEADER ? [...parsePax(text), ...rest] : rest
 }
 
 /** Each record has the form `LENGTH KEY=VALUE\n`. */
@@ -65,13 +57,13 @@ export async function* filterTar(
       headers = Buffer.concat([headers, part])
       if (headers.length < start + BLOCK_BYTES) continue
       const header = headers.subarray(start)
-      const size = readSize(header)
-      if ([PAX_HEADER, LONG_NAME, LONG_LINK].includes(readField(header, 156, 1))) {
+      const size = readNumber(header, 'size')
+      if ([PAX_HEADER, LONG_NAME, LONG_LINK].includes(readText(header, 'type'))) {
         start += BLOCK_BYTES + padded(size)
         continue
       }
       const pax = new Map(parseExtended(headers.subarray(0, start)))
-      const [prefix, name] = [readField(header, 345, 155), readField(header, 0, 100)]
+      const [prefix, name] = [readText(header, 'prefix'), readText(header, 'name')]
       const path = pax.get('path') ?? (prefix === '' ? name : `${prefix}/${name}`)
       isKept = path !== '' && isSelected(path, headers, pax)
       if (isKept) output.push(headers)
