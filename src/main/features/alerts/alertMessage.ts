@@ -3,7 +3,7 @@ import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { toLine, toSentences } from '../../../shared/text/toSentences.ts'
 import { NO_CLUSTER, type Alert, type AlertChannel } from '../../../shared/state/alert.ts'
 import type { StoredAlert } from './alertStore.ts'
-import { isUnreachableAlert } from './problemKey.ts'
+import { isUnreachableAlert, parseAlertKey } from './problemKey.ts'
 
 /** Takes the place of a cluster in messages about Swarmdeck itself, or about several clusters. */
 export const SELF = { id: NO_CLUSTER, name: 'Swarmdeck', demo: false }
@@ -113,8 +113,8 @@ const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotificati
 function listCauses(notifications: readonly AlertNotification[]): AlertNotification[] {
   const affected = new Set(notifications.flatMap(({ alert }) => alert.impact?.serviceIds ?? []))
   return notifications.filter(({ alert: { key = '' } }) => {
-    const [, subject = '', kind = ''] = key.split(' ')
-    return !affected.has(subject) || !(isTaskProblem({ kind }) || kind === 'siteDown')
+    const { objectId, kind } = parseAlertKey(key)
+    return !affected.has(objectId) || !(isTaskProblem({ kind }) || kind === 'siteDown')
   })
 }
 

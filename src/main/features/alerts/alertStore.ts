@@ -14,6 +14,7 @@ import {
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, receivesNewRule, withLegacyName } from './defaultRules.ts'
+import { parseAlertKey } from './problemKey.ts'
 
 const settings = z.object({
   rules: z.array(alertRule),
@@ -133,7 +134,7 @@ const row = z
         id,
         connectionId: connection_id ?? NO_CLUSTER,
         key,
-        ruleId: key.split(' ', 1)[0] ?? '',
+        ruleId: parseAlertKey(key).ruleId,
         since,
         endedAt: ended_at,
         mutedUntil: muted_until,

@@ -5,7 +5,7 @@ import type { AlertStore, StoredAlert } from './alertStore.ts'
 import type { ClusterAlerts } from './dueMessages.ts'
 import { FLAPPING_WINDOW_MS, getRelapseHoldMs, getResolutionHoldMs, isSameOutage } from './flapping.ts'
 import { findRule, type Evaluation, type FindingKind } from './observation.ts'
-import { getProblemKey } from './problemKey.ts'
+import { getProblemKey, parseAlertKey } from './problemKey.ts'
 
 export interface TrackerDeps {
   readonly alertStore: AlertStore
@@ -165,9 +165,9 @@ export class AlertTracker {
     return (key) => {
       bySubject ??= Map.groupBy(
         this.#deps.alertStore.listHistory(clusterId, new Date(now - FLAPPING_WINDOW_MS).toISOString()),
-        (each) => each.key.split(' ')[1],
+        (each) => parseAlertKey(each.key).objectId,
       )
-      return (bySubject.get(key.split(' ')[1]) ?? []).flatMap((each) =>
+      return (bySubject.get(parseAlertKey(key).objectId) ?? []).flatMap((each) =>
         isSameOutage(key, each.key) ? each.alert : [],
       )
     }

@@ -3,17 +3,17 @@
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import type { Alert } from '../../../shared/state/alert.ts'
 import { HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { parseAlertKey } from './problemKey.ts'
 
 export const FLAPPING_WINDOW_MS = 12 * HOUR_MS
 const MIN_RELAPSE_HOLD_MS = 15 * MINUTE_MS
 
 /** A broken service moves between findings, such as from down to crash looping. */
 export function isSameOutage(key: string, otherKey: string, isCausedByTasks = false): boolean {
-  const [, subject, kind = ''] = key.split(' ')
-  const [, otherSubject, otherKind = ''] = otherKey.split(' ')
+  const [one, other] = [parseAlertKey(key), parseAlertKey(otherKey)]
   // Two rules for one finding are separate, because the second may be an escalation.
-  if (subject !== otherSubject || kind === otherKind) return key === otherKey
-  return (isCausedByTasks || isTaskProblem({ kind })) && isTaskProblem({ kind: otherKind })
+  if (one.objectId !== other.objectId || one.kind === other.kind) return key === otherKey
+  return (isCausedByTasks || isTaskProblem(one)) && isTaskProblem(other)
 }
 
 /** How long a problem must stay away before "Resolved" is sent. `recent` has its alerts of the last hours. */

@@ -27,7 +27,13 @@ export { readEndpoint } from './channels/savedEndpoint.ts'
 export { createEndFailuresFeature } from './endFailures.ts'
 export { hasDeployRecovered, RULE_USER } from './failedOperations.ts'
 export { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
-export { getProblemKey, HOST_OUTAGE_KEY, listKeysOfMute, UNREACHABLE_KEY } from './problemKey.ts'
+export {
+  getProblemKey,
+  HOST_OUTAGE_KEY,
+  listKeysOfMute,
+  parseAlertKey,
+  UNREACHABLE_KEY,
+} from './problemKey.ts'
 export { evaluateRules, toFailureDetails } from './evaluateRules.ts'
 export type { SelfCheck, SelfChecks } from './evaluateSelfRules.ts'
 export { MAX_METRICS_AGE_MS, getTaskUsagePercent } from './usageLookup.ts'

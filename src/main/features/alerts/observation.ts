@@ -2,6 +2,7 @@
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { HealthReason } from '../../../shared/state/cluster.ts'
 import type { AlertDetails } from './alertStore.ts'
+import { parseAlertKey } from './problemKey.ts'
 
 export type FindingKind = HealthReason['kind']
 
@@ -47,7 +48,7 @@ export function createEvaluation(
     observe: (key) => {
       if (keys.has(key)) return 'failing'
       const rule = findRule(rules, key)
-      return rule?.on ? observeOther(rule, key.slice(rule.id.length + 1)) : 'removed'
+      return rule?.on ? observeOther(rule, parseAlertKey(key).subject) : 'removed'
     },
   }
 }

@@ -7,6 +7,7 @@ import type { AlertStore } from './alertStore.ts'
 import { toAlertTopic } from '../../core/state/health/finding.ts'
 import { isInRuleScope, subjectsOf, type ClusterSnapshot } from './evaluateRules.ts'
 import { createUsageLookup } from './usageLookup.ts'
+import { parseAlertKey } from './problemKey.ts'
 
 type History = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk'>
 type MetricRule = AlertRule & { readonly when: { readonly kind: 'figure' } }
@@ -174,16 +175,15 @@ function previewFromAlerts(
     new Date(now - 7 * DAY_MS).toISOString(),
   )) {
     if (!isInRuleScope(rule, alert, state)) continue
-    const [ruleId = '', ...subjectParts] = key.split(' ')
+    const { ruleId, subject, kind: topic } = parseAlertKey(key)
     const matches =
       when.kind === 'away'
         ? unreachableRuleIds.has(ruleId)
         : when.kind === 'finding'
-          ? when.findings.some((kind) => toAlertTopic(kind) === subjectParts[1])
+          ? when.findings.some((kind) => toAlertTopic(kind) === topic)
           : ruleId === rule.id
     const end = alert.endedAt === null ? now : Date.parse(alert.endedAt)
     const start = Date.parse(alert.since) - (waitMinutes.get(ruleId) ?? 0) * MINUTE_MS
-    const subject = subjectParts.join(' ')
     // Count overlapping alerts only once, because several rules may have reported the same problem.
     if (!matches || end - start < rule.minutes * MINUTE_MS || start < (lastEnd.get(subject) ?? 0)) continue
     lastEnd.set(subject, end)

@@ -5,6 +5,12 @@ import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/al
 export const HOST_OUTAGE_KEY = 'self host'
 export const UNREACHABLE_KEY = 'cluster'
 
+/** An alert's key is `RULE SUBJECT`. For a finding, the subject is `OBJECT KIND`. Missing parts are empty. */
+export function parseAlertKey(key: string) {
+  const [ruleId = '', objectId = '', kind = ''] = key.split(' ')
+  return { ruleId, subject: key.slice(ruleId.length + 1), objectId, kind }
+}
+
 export const isUnreachableAlert = ({ key, ruleId }: Pick<Alert, 'key' | 'ruleId'>): boolean =>
   key === `${ruleId} ${UNREACHABLE_KEY}`
 
@@ -18,8 +24,7 @@ export function getProblemKey(
   { connectionId, key = '' }: Pick<Alert, 'connectionId' | 'key'>,
   rules: readonly AlertRule[],
 ): string {
-  const [ruleId, ...words] = key.split(' ')
-  const subject = words.join(' ')
+  const { ruleId, subject } = parseAlertKey(key)
   const when = rules.find(({ id }) => id === ruleId)?.when
   if (when?.kind === 'self' && when.what === 'host') return HOST_OUTAGE_KEY
   if (when === undefined || connectionId === NO_CLUSTER) return key

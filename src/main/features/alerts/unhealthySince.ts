@@ -2,6 +2,7 @@
 // begun before Swarmdeck started. The result is cached, so the database is queried only once per problem.
 import type { LiveSummary } from '../../core/state/health/clusterSummary.ts'
 import type { AlertStore } from './alertStore.ts'
+import { parseAlertKey } from './problemKey.ts'
 
 /** An ISO timestamp, or null if the cluster is healthy or has not been connected. */
 export type UnhealthySince = (summary: Omit<LiveSummary, 'figures'>) => string | null
@@ -25,8 +26,8 @@ export function trackUnhealthySince(
     // Match alerts by the affected object, not by the kind of problem. The kind keeps changing while a
     // service is in a crash loop.
     const startTimes = [...store.listFiring(connectionId)].flatMap(([key, { alert }]) => {
-      const [, subject, finding] = key.split(' ')
-      return subject === problemKey && finding !== undefined ? [alert.since] : []
+      const { objectId, kind } = parseAlertKey(key)
+      return objectId === problemKey && kind !== '' ? [alert.since] : []
     })
     const since = startTimes.sort()[0] ?? now().toISOString()
     cache.set(connectionId, { about: problemKey, since })

@@ -11,6 +11,7 @@ import {
   isFailure,
   toFailureDetails,
   type createAlertsFeature,
+  parseAlertKey,
 } from '../alerts/index.ts'
 import type { HostProblems } from '../alwaysOnHost/index.ts'
 import type { ProblemSources } from '../../core/state/health/groupProblems.ts'
@@ -50,7 +51,7 @@ export function readSources(deps: SourceDeps, connectionId: string, viewer: View
   // An alert stays open for a minute after its problem has gone. Findings come from the newer cluster state.
   const current = new Set(failing.flatMap(({ key, finding }) => (finding === undefined ? key : [])))
   const isReplaced = (key: string): boolean => {
-    const [, , kind = ''] = key.split(' ')
+    const { kind } = parseAlertKey(key)
     return snapshot.connection.state === 'ok' && (isTaskProblem({ kind }) || kind === 'outOfMemory')
   }
   const isCurrent = ({ key = '', ruleId }: Alert): boolean =>
