@@ -60,16 +60,16 @@ function plan(
     externalConfigs: [],
   }
   const swarm = { services: [live], networks: [], secrets: [], configs: [] }
-  const planned = planServices(
+  const planned = planServices({
     requests,
-    swarm,
-    new Map(),
-    {},
-    () => 'always',
+    live: swarm,
+    imageLookups: new Map(),
+    deployed: {},
+    resolveModeFor: () => 'always',
     state,
-    () => null,
+    hasCredentials: () => null,
     isUnattended,
-  )
+  })
   return { ...planned, state }
 }
 

@@ -52,15 +52,15 @@ it('does not send credentials for the file’s image if the deploy keeps a manua
   const none = { networks: [], secrets: [], configs: [] }
   const external = { externalNetworks: [], externalSecrets: [], externalConfigs: [] }
   const services = [{ key: 'web', name: 'shop_web', spec: spec('registry.corp/web:1') }]
-  const { desired } = planServices(
-    { ...none, ...external, services },
-    { ...none, services: [live] },
-    new Map(),
-    {},
-    () => 'changed',
-    emptyClusterState({ state: 'idle' }),
-    () => null,
-  )
+  const { desired } = planServices({
+    requests: { ...none, ...external, services },
+    live: { ...none, services: [live] },
+    imageLookups: new Map(),
+    deployed: {},
+    resolveModeFor: () => 'changed',
+    state: emptyClusterState({ state: 'idle' }),
+    hasCredentials: () => null,
+  })
   expect(desired).toMatchObject([
     { keepsLogin: true, spec: { TaskTemplate: { ContainerSpec: { Image: 'nginx:1' } } } },
   ])
@@ -79,17 +79,20 @@ it.each([
     ],
     tasks: [sampleTask({ serviceId: 's1', storage: { sources: ['data'], constraints } })],
   })
-  const { desired } = planServices(
-    { ...none, ...external, services: [{ key: 'web', name: 'shop_web', spec: running(image).spec }] },
-    { ...none, services: [running('db:1')] },
-    new Map(),
-    {},
-    () => 'always',
+  const { desired } = planServices({
+    requests: {
+      ...none,
+      ...external,
+      services: [{ key: 'web', name: 'shop_web', spec: running(image).spec }],
+    },
+    live: { ...none, services: [running('db:1')] },
+    imageLookups: new Map(),
+    deployed: {},
+    resolveModeFor: () => 'always',
     state,
-    () => null,
-    false,
-    new Set([image]),
-  )
+    hasCredentials: () => null,
+    imagesToRenew: new Set([image]),
+  })
   expect(desired).toMatchObject([{ keepsLogin, changes: !keepsLogin }])
 })
 

@@ -175,18 +175,18 @@ export async function createDeployPlan(
       if (!resolvedImages.get(image)?.isLoginRefused && (await logins(image)) !== null)
         imagesToRenew.add(image)
   const planWith = (builds?: LocalBuilds) =>
-    planServices(
+    planServices({
       requests,
       live,
-      resolvedImages,
-      getDeployedDigests(liveRevisions),
+      imageLookups: resolvedImages,
+      deployed: getDeployedDigests(liveRevisions),
       resolveModeFor,
       state,
-      options.isSameSecret,
-      options.isUnattended,
+      hasCredentials: options.isSameSecret,
+      isUnattended: options.isUnattended,
       imagesToRenew,
       builds,
-    )
+    })
   const draft = planWith()
   // A rollback must not restart a service only to start a newer build.
   const imageChanges = (rollbackTarget === undefined ? draft.desired : []).flatMap(

@@ -37,23 +37,37 @@ import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.
 import type { LookedUpImage } from './lookUpImages.ts'
 import { getRedeployEffect } from './redeployImpact.ts'
 
-/**
- * @param hasCredentials tests whether a service was last deployed with the given registry credentials. It
- * returns null if that is unknown.
- * @param imagesToRenew services that use these images always receive the current registry credentials
- */
-export function planServices(
-  requests: StackRequests,
-  live: LiveSwarm,
-  imageLookups: ReadonlyMap<string, LookedUpImage>,
-  deployed: FieldDigests,
-  resolveModeFor: (service: string) => StackPlan['resolveImage'],
-  state: ClusterState,
-  hasCredentials: (id: string, credentials: string) => boolean | null,
+interface PlanServicesInput {
+  readonly requests: StackRequests
+  readonly live: LiveSwarm
+  readonly imageLookups: ReadonlyMap<string, LookedUpImage>
+  readonly deployed: FieldDigests
+  readonly resolveModeFor: (service: string) => StackPlan['resolveImage']
+  readonly state: ClusterState
+  /** Whether a service was last deployed with these registry credentials. Null if unknown. */
+  readonly hasCredentials: (id: string, credentials: string) => boolean | null
+  readonly isUnattended?: boolean | undefined
+  /** Services that use these images always receive the current registry credentials. */
+  readonly imagesToRenew?: ReadonlySet<string>
+  readonly builds?: LocalBuilds | undefined
+}
+
+export function planServices({
+  requests,
+  live,
+  imageLookups,
+  deployed,
+  resolveModeFor,
+  state,
+  hasCredentials,
   isUnattended = false,
-  imagesToRenew: ReadonlySet<string> = new Set(),
-  builds: LocalBuilds = new Map(),
-): { readonly items: PlanItem[]; readonly desired: DesiredService[]; readonly digests: FieldDigests } {
+  imagesToRenew = new Set(),
+  builds = new Map(),
+}: PlanServicesInput): {
+  readonly items: PlanItem[]
+  readonly desired: DesiredService[]
+  readonly digests: FieldDigests
+} {
   const liveTasks = Map.groupBy(
     [...state.tasks.values()].filter(
       ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
