@@ -180,7 +180,7 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
     restartWarnings: previous?.restartWarnings,
     swarmId: previous?.swarmId ?? null,
     managers: previous?.managers ?? [],
-    doors: previous?.doors ?? [],
+    joinAddresses: previous?.joinAddresses ?? [],
     nodeIds: previous?.nodeIds ?? {},
     connection: previous?.connection ?? existingConnection,
   }

@@ -30,7 +30,7 @@ export function deleteFinishedCredentials(
  */
 export function restoreCredentials(
   { secrets, table }: Pick<SetupDeps, 'secrets' | 'table'>,
-  { id, connectionId, choices, ended, scene: context }: SetupDocument,
+  { id, connectionId, choices, ended, spec: context }: SetupDocument,
 ): void {
   if (ended !== 'done' || connectionId === null) return
   const isSameAccount = (machine: SetupMachine, nodeId: string): boolean => {

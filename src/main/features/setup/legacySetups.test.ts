@@ -27,7 +27,7 @@ const statesOf = (...names: readonly string[]): string[] => names.map((name) => 
 
 /** Recreates the swarm as the earlier release left it, including its optional sample service. */
 function seedSwarm(id: string, ...names: readonly string[]): void {
-  const { scene: spec } = setupTable(app.store.database, () => {}).read(id)
+  const { spec } = setupTable(app.store.database, () => {}).read(id)
   const [first = ''] = names
   machines.makeForeign(first)
   const swarm = machines.machine(first).swarm ?? expect.fail()

@@ -47,7 +47,7 @@ export class SetupChecks {
   }
 
   getSpecInput(skippedIds: readonly string[] = []): RunSpecInput {
-    const { id, kind, connectionId, choices, scene: spec, begun } = this.#state.document
+    const { id, kind, connectionId, choices, spec, attemptedIds } = this.#state.document
     const machineIds = choices.machines.map((machine) => machine.id)
     const checks = this.checker.checks(machineIds).map((check) => this.#withClusterName(check))
     return {
@@ -65,7 +65,7 @@ export class SetupChecks {
       secretsMissing: this.#findMachinesMissingSecrets().filter((each) => !skippedIds.includes(each)),
       takenNames: this.#state.takenNames(),
       previous: spec,
-      startedIds: new Set([...begun, ...skippedIds]),
+      startedIds: new Set([...attemptedIds, ...skippedIds]),
       repairs: repairsOf(checks, choices, kind === 'new'),
     }
   }
@@ -124,7 +124,7 @@ export class SetupChecks {
   }
 
   #countExistingNodes(): ReadinessInput['existing'] {
-    const { kind, connectionId, scene: spec } = this.#state.document
+    const { kind, connectionId, spec } = this.#state.document
     if (kind === 'new' || connectionId === null) return { managers: 0, workers: 0 }
     const nodes = this.#deps.clusters.snapshot(connectionId)?.nodes.values() ?? []
     const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
@@ -135,7 +135,7 @@ export class SetupChecks {
   }
 
   #checkContext(): CheckContext {
-    const { kind, choices, scene: spec } = this.#state.document
+    const { kind, choices, spec } = this.#state.document
     const { localChecks, nodeAddresses } = this.checker
     const roles = { choices, localChecks, existing: this.#countExistingNodes() }
     const managers = [...plansOf(roles)].flatMap(([id, { role }]) => (role === 'manager' ? [id] : []))
@@ -152,7 +152,7 @@ export class SetupChecks {
   }
 
   async #readExistingSwarm(signal: AbortSignal): Promise<ExistingSwarm | null> {
-    const { kind, connectionId, scene: spec } = this.#state.document
+    const { kind, connectionId, spec } = this.#state.document
     if (kind === 'new' || connectionId === null) return null
     const { clusters, nodeConnections, probes } = this.#deps
     const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))

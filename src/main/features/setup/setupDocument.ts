@@ -15,11 +15,8 @@ export const machineSpec = z.object({
 })
 export type MachineSpec = z.infer<typeof machineSpec>
 
-/**
- * The configuration that a setup runs with, plus the swarm and node IDs that Docker has assigned so far.
- * It is stored in the `scene` field of the setup document.
- */
-export const runSpec = z.object({
+/** The configuration that a setup runs with, plus the swarm and node IDs that Docker has assigned so far. */
+const runSpec = z.object({
   setupId: z.string(),
   kind: z.enum(['new', 'join']),
   name: z.string(),
@@ -63,7 +60,7 @@ export const runSpec = z.object({
    */
   connection: z.object({ id: z.string(), added: z.boolean(), nameBefore: z.string().optional() }).nullable(),
 })
-export type RunSpec = z.infer<typeof runSpec>
+export type RunSpec = NonNullable<SetupDocument['spec']>
 
 const currentDocument = z.object({
   id: z.string(),
@@ -85,7 +82,19 @@ const currentDocument = z.object({
   /** The current or most recent operation, and the process that runs it. */
   operation: z.object({ id: z.string(), program: z.string(), at: z.iso.datetime() }).nullable(),
 })
-export type SetupDocument = z.infer<typeof currentDocument>
+type StoredDocument = z.infer<typeof currentDocument>
+
+/** Three fields are stored under other names, which released data folders use. */
+function fromStored({ scene, begun, ...rest }: StoredDocument) {
+  const toSpec = ({ doors, ...spec }: z.infer<typeof runSpec>) => ({ ...spec, joinAddresses: doors })
+  return { ...rest, spec: scene && toSpec(scene), attemptedIds: begun }
+}
+export type SetupDocument = ReturnType<typeof fromStored>
+
+export function toStored({ spec, attemptedIds, ...rest }: SetupDocument): StoredDocument {
+  const toScene = ({ joinAddresses, ...scene }: RunSpec) => ({ ...scene, doors: joinAddresses })
+  return { ...rest, scene: spec && toScene(spec), begun: attemptedIds }
+}
 
 /** Earlier releases stored progress in this format. It is converted to the current fields when it is read. */
 const legacyRun = z.object({
@@ -132,7 +141,7 @@ export const setupDocument = z.preprocess((input) => {
     isUndoing,
     operation: null,
   }
-}, currentDocument)
+}, currentDocument.transform(fromStored))
 
 /** Creates a draft setup. If `connectionId` is null, the setup creates a new swarm instead of joining one. */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {
@@ -153,8 +162,8 @@ export function emptyDocument(name: string, connectionId: string | null): SetupD
       repairs: {},
       accepted: [],
     },
-    scene: null,
-    begun: [],
+    spec: null,
+    attemptedIds: [],
     ended: null,
     isUndoing: false,
     operation: null,

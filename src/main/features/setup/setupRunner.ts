@@ -84,7 +84,7 @@ export class SetupRunner implements MachineSetup {
 
   async undo(caller: Caller): Promise<Operation> {
     this.#state.assertNotRunning()
-    const { scene: spec, ended } = this.#state.document
+    const { spec, ended } = this.#state.document
     if (spec === null || ended === 'undone') throw nothingToUndoError()
     const connectionId = await this.#saveSpec(spec)
     const action: Action = { kind: 'swarm.removeMachines', setup: this.#state.id, machines: [] }
@@ -121,7 +121,7 @@ export class SetupRunner implements MachineSetup {
     this.#assertMachinesAvailable(spec)
     // Until the setup has finished, the servers are not in use, so it is safe to stop their tasks.
     const mayStopTasks = this.#state.document.ended !== 'done'
-    this.#start({ scene: spec, connectionId, isUndoing: false })
+    this.#start({ spec, connectionId, isUndoing: false })
     const rootAccess = new Map(
       this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
@@ -144,7 +144,7 @@ export class SetupRunner implements MachineSetup {
   }
 
   remove(): AcceptedAction {
-    const { scene: spec } = this.#state.document
+    const { spec } = this.#state.document
     if (spec === null) throw nothingToUndoError()
     restoreCredentials(this.#deps, this.#state.document)
     this.#assertMachinesAvailable(spec)
@@ -173,8 +173,8 @@ export class SetupRunner implements MachineSetup {
   }
 
   #startedMachines(): readonly MachineSpec[] {
-    const { scene: spec, begun } = this.#state.document
-    return (spec?.machines ?? []).filter(({ id }) => begun.includes(id))
+    const { spec, attemptedIds } = this.#state.document
+    return (spec?.machines ?? []).filter(({ id }) => attemptedIds.includes(id))
   }
 
   #toAcceptedAction(
@@ -187,7 +187,7 @@ export class SetupRunner implements MachineSetup {
       done: () =>
         [
           ...(goal === 'done'
-            ? ['All servers have joined the swarm', ...formatRestartWarnings(this.#state.document.scene)]
+            ? ['All servers have joined the swarm', ...formatRestartWarnings(this.#state.document.spec)]
             : ['The setup was undone']),
           ...warnings,
         ].join('. '),
@@ -222,12 +222,14 @@ export class SetupRunner implements MachineSetup {
     if (this.#state.isClosed) return
     this.#state.isRunning = false
     if (state === 'converged') {
-      const { scene: spec, connectionId, kind } = this.#state.document
+      const { spec, connectionId, kind } = this.#state.document
       const isUndone = goal === 'undone'
       this.#state.write({
         ended: goal,
         isUndoing: false,
-        ...(isUndone ? { scene: null, begun: [], connectionId: kind === 'new' ? null : connectionId } : {}),
+        ...(isUndone
+          ? { spec: null, attemptedIds: [], connectionId: kind === 'new' ? null : connectionId }
+          : {}),
       })
       if (isUndone) this.#checks.forgetFirewallFixes()
       if (isUndone) this.#deps.secrets.forgetAll(owners.setupSwarm(this.#state.id))
@@ -251,7 +253,7 @@ export class SetupRunner implements MachineSetup {
     const exists = kind === 'join' || this.#deps.clusters.all().some(({ id }) => id === current?.id)
     const connection =
       current !== null && exists ? current : await saveConnection(this.#deps, this.#state, spec)
-    this.#state.write({ scene: { ...spec, connection }, connectionId: connection.id })
+    this.#state.write({ spec: { ...spec, connection }, connectionId: connection.id })
     return connection.id
   }
 
@@ -263,21 +265,21 @@ export class SetupRunner implements MachineSetup {
     let spec = initialSpec
     const updateSpec = (facts: Partial<RunSpec>): void => {
       spec = { ...spec, ...facts }
-      this.#state.write({ scene: spec })
+      this.#state.write({ spec })
     }
     return {
       tools: this.#runTools(),
       get spec() {
         return spec
       },
-      wasStarted: (machineId) => this.#state.document.begun.includes(machineId),
+      wasStarted: (machineId) => this.#state.document.attemptedIds.includes(machineId),
       markStarted: (machineId) =>
-        this.#state.write({ begun: [...new Set([...this.#state.document.begun, machineId])] }),
+        this.#state.write({ attemptedIds: [...new Set([...this.#state.document.attemptedIds, machineId])] }),
       skippedIds: new Set(skippedIds),
       drop: (machineId) => {
-        const { choices, begun } = this.#state.document
-        const rest = withoutMachines((id) => id === machineId, { scene: spec, begun })
-        spec = rest.scene ?? spec
+        const { choices, attemptedIds } = this.#state.document
+        const rest = withoutMachines((id) => id === machineId, { spec, attemptedIds })
+        spec = rest.spec ?? spec
         const machines = choices.machines.filter(({ id }) => id !== machineId)
         this.#state.write({ ...rest, choices: { ...choices, machines } })
       },
@@ -311,7 +313,7 @@ export class SetupRunner implements MachineSetup {
         const connection = connectionId()
         const node = { nodeId, hostname: name, address, manager: role === 'manager' }
         await nodeConnections.remember(connection, node, this.#state.routeTo(id))
-        if (this.#state.document.scene?.first === id) clusters.connect(connection)
+        if (this.#state.document.spec?.first === id) clusters.connect(connection)
         // Test the connection to the node in the background, so that its status is already known when the user
         // opens the cluster.
         void nodeConnections

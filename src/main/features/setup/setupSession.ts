@@ -42,7 +42,7 @@ export class SetupSession {
   /** Contains no secrets, so it is safe to send to the renderer. */
   get setup(): Setup {
     const document = this.state.document
-    const { id, kind, connectionId, createdAt, updatedAt, choices, operation, begun, scene: spec } = document
+    const { id, kind, connectionId, createdAt, updatedAt, choices, operation, attemptedIds, spec } = document
     const input = this.#checks.getSpecInput()
     const { steps, notReady } = this.#plan(input)
     return {
@@ -63,7 +63,7 @@ export class SetupSession {
       repairs: input.repairs.filter(({ id: repair }) => !this.#checks.repaired.has(repair)),
       steps,
       notReady,
-      inside: begun.filter((each) => spec?.nodeIds[each] !== undefined),
+      inside: attemptedIds.filter((each) => spec?.nodeIds[each] !== undefined),
       restartWarnings: formatRestartWarnings(spec),
     }
   }
@@ -88,7 +88,7 @@ export class SetupSession {
   /** Throws AppError `input.invalid` if a field is invalid, and `setup.running` if the setup is running. */
   async change(patch: ChoicesPatch): Promise<void> {
     this.state.assertNotRunning()
-    const { kind, choices: before, ended, scene: spec, begun } = this.state.document
+    const { kind, choices: before, ended, spec, attemptedIds } = this.state.document
     if (ended === 'done') {
       throw new AppError('engine.conflict', 'This setup has finished and can no longer be changed.', {
         hint: 'Use the Cluster page to add servers or change nodes.',
@@ -106,7 +106,7 @@ export class SetupSession {
     })
     await saveSecrets(this.#deps.secrets, this.state.id, before, { ...split, choices })
     const remainingIds = new Set(choices.machines.map(({ id }) => id))
-    this.state.write({ choices, ...withoutMachines((id) => !remainingIds.has(id), { scene: spec, begun }) })
+    this.state.write({ choices, ...withoutMachines((id) => !remainingIds.has(id), { spec, attemptedIds }) })
     const withNewSecret = new Set(split.secrets.map(({ machineId }) => machineId))
     const endpointIn = ({ machines, shared }: SetupDocument['choices'], id: string): string => {
       const machine = machines.find((each) => each.id === id)
@@ -183,12 +183,12 @@ export class SetupSession {
    * during an undo, so that an unresponsive server can be removed.
    */
   #joinedMachines(): ReadonlyMap<string, string> {
-    const { scene: spec, begun, isUndoing } = this.state.document
+    const { spec, attemptedIds, isUndoing } = this.state.document
     if (isUndoing) return new Map()
     // A manager counts as joined even if its join was interrupted, because it may already count toward
     // quorum.
     const hasJoined = ({ id, role }: MachineSpec): boolean =>
-      begun.includes(id) &&
+      attemptedIds.includes(id) &&
       (spec?.nodeIds[id] !== undefined || (role === 'manager' && spec?.swarmId !== null))
     return new Map(spec?.machines.filter(hasJoined).map(({ id, name }) => [id, name]))
   }

@@ -68,7 +68,7 @@ export class SetupState {
   }
 
   takenNames(): string[] {
-    const { connectionId, scene: spec, choices } = this.document
+    const { connectionId, spec, choices } = this.document
     const first = choices.machines.find(({ id }) => id === spec?.first) ?? choices.machines[0]
     const setupConnectionId =
       connectionId ??
@@ -83,14 +83,14 @@ export class SetupState {
  */
 export function withoutMachines(
   isRemoved: (machineId: string) => boolean,
-  { scene: spec, begun }: Pick<SetupDocument, 'scene' | 'begun'>,
-): Pick<SetupDocument, 'scene' | 'begun'> {
-  if (spec === null) return { scene: spec, begun }
+  { spec, attemptedIds }: Pick<SetupDocument, 'spec' | 'attemptedIds'>,
+): Pick<SetupDocument, 'spec' | 'attemptedIds'> {
+  if (spec === null) return { spec, attemptedIds }
   const nodeIds = Object.fromEntries(Object.entries(spec.nodeIds).filter(([id]) => !isRemoved(id)))
   const isAbandoned = spec.first !== null && isRemoved(spec.first)
   const rest = { ...spec, machines: spec.machines.filter(({ id }) => !isRemoved(id)), nodeIds }
   return {
-    scene: isAbandoned ? { ...rest, first: null, swarmId: null, managers: [] } : rest,
-    begun: begun.filter((id) => !isRemoved(id)),
+    spec: isAbandoned ? { ...rest, first: null, swarmId: null, managers: [] } : rest,
+    attemptedIds: attemptedIds.filter((id) => !isRemoved(id)),
   }
 }

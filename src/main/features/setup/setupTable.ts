@@ -7,7 +7,7 @@ import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { Log } from '../../core/deps.ts'
 import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { setupDocument, type SetupDocument } from './setupDocument.ts'
+import { setupDocument, toStored, type SetupDocument } from './setupDocument.ts'
 
 /** Every method throws AppError `store.failed` on a SQLite error. */
 export interface SetupTable {
@@ -57,14 +57,14 @@ export function setupTable(database: DatabaseSync, log: Log): SetupTable {
       withStoreErrors('save the setup', () => {
         database
           .prepare('INSERT INTO setups (id, updated_at, document) VALUES (?, ?, ?)')
-          .run(document.id, document.updatedAt, JSON.stringify(document))
+          .run(document.id, document.updatedAt, JSON.stringify(toStored(document)))
       }),
     change: (id, patch) =>
       withStoreErrors('save the setup', () => {
         const document = { ...find(id), ...patch, updatedAt: new Date().toISOString() }
         database
           .prepare('UPDATE setups SET updated_at = ?, document = ? WHERE id = ?')
-          .run(document.updatedAt, JSON.stringify(document), id)
+          .run(document.updatedAt, JSON.stringify(toStored(document)), id)
       }),
     remove: (id) =>
       withStoreErrors('remove the setup', () => {

@@ -48,7 +48,7 @@ describe('LineSearch', () => {
    */
   const start = (): Searcher => ({
     search({ search: query, lines }, onMessage) {
-      onMessage('begun')
+      onMessage('started')
       if (query.text === '(a+)+$') return
       const expression = toRegExp(query)
       setTimeout(() => onMessage(lines.map((line) => findHits(expression, line))))

@@ -95,7 +95,7 @@ export class LineSearch {
     this.#isBusy = true
     const task = { search: this.#search, lines: lines.map((line) => line.text) }
     this.#searcher.search(task, (message) => {
-      if (message === 'begun') {
+      if (message === 'started') {
         if (task.search.isRegex) this.#timer = setTimeout(() => this.#handleTimeout(), REGEX_TIMEOUT_MS)
         return
       }

@@ -7,10 +7,10 @@ export interface SearchTask {
 }
 export type SearchResponse = readonly (Hits | null)[]
 /**
- * The worker sends `begun` just before it searches. The search timeout starts with that message, so the time
+ * The worker sends `started` just before it searches. The search timeout starts with that message, so the time
  * needed to launch the worker does not count.
  */
-export type SearchMessage = 'begun' | SearchResponse
+export type SearchMessage = 'started' | SearchResponse
 
 const post = (message: SearchMessage): void => {
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- workers have no target origin
@@ -18,7 +18,7 @@ const post = (message: SearchMessage): void => {
 }
 
 self.addEventListener('message', ({ data }: MessageEvent<SearchTask>) => {
-  post('begun')
+  post('started')
   const expression = toRegExp(data.search)
   post(data.lines.map((line) => findHits(expression, line)))
 })

@@ -108,9 +108,9 @@ async function sendJoin(
   { token, remoteAddrs }: JoinParams,
 ): Promise<string> {
   context.report(`Joining the swarm through ${remoteAddrs.join(', ')}`)
-  const { doors: joinAddresses } = context.spec
+  const { joinAddresses } = context.spec
   if (!remoteAddrs.every((each) => joinAddresses.includes(each)))
-    context.updateSpec({ doors: [...new Set([...joinAddresses, ...remoteAddrs])] })
+    context.updateSpec({ joinAddresses: [...new Set([...joinAddresses, ...remoteAddrs])] })
   try {
     return await joinSwarm(
       engine,

@@ -34,7 +34,7 @@ export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boole
   // Until a manager responds, the daemon knows that manager's address but not its node ID. Identify the swarm
   // by comparing the address with the join addresses that this setup used.
   const usesOurJoinAddress = membership.managers.some(
-    ({ nodeId, address }) => nodeId === '' && spec.doors.includes(address),
+    ({ nodeId, address }) => nodeId === '' && spec.joinAddresses.includes(address),
   )
   return usesOurJoinAddress || (membership.nodeId === null && membership.managers.length === 0)
 }

@@ -271,11 +271,11 @@ const stoppedAfterAccept: Outcome = {
 const stoppedBeforeCheck: Outcome = { state: 'stopped', step: { state: 'done', detail: 'Not checked' } }
 
 /** `unknown` means that the response was lost and the request was not retried. */
-type RequestStatus = 'not begun' | 'refused' | 'accepted' | 'unknown'
+type RequestStatus = 'notStarted' | 'refused' | 'accepted' | 'unknown'
 
 class TrackedRequest {
   readonly title: string
-  status: RequestStatus = 'not begun'
+  status: RequestStatus = 'notStarted'
 
   constructor(title: string) {
     this.title = title
@@ -333,7 +333,7 @@ class RequestLog {
       this.#requests
         .filter(({ status }) => status === expectedStatus)
         .map(({ title }) => title.charAt(0).toLowerCase() + title.slice(1))
-    const [applied, unknown, notStarted] = [titles('accepted'), titles('unknown'), titles('not begun')]
+    const [applied, unknown, notStarted] = [titles('accepted'), titles('unknown'), titles('notStarted')]
     return [
       applied.length === 0 ? 'Nothing was applied' : `Applied: ${formatList(applied, 12)}`,
       ...(unknown.length === 0 ? [] : [`Possibly applied: ${formatList(unknown, 12)}`]),
