@@ -22,7 +22,6 @@ it('limits the cards of a large catalog, but searches all of it, without sending
     category: 'Tools',
     version: '',
     memory: '',
-    storage: '',
     site: null,
     place: null,
     fields: [],

@@ -29,8 +29,7 @@ const formatChoice = ({ hostname, free }: NodeChoice): string =>
 interface DataNodeFieldProps {
   readonly label: string
   readonly choices: readonly NodeChoice[]
-  /** The app's storage requirement, such as `5 GiB or more`. */
-  readonly storage?: string
+  readonly requiredBytes?: number | undefined
   readonly value: string
   readonly onChange: (hostname: string) => void
   readonly error?: string | undefined
@@ -39,13 +38,12 @@ interface DataNodeFieldProps {
 export function StorageNodeSelect({
   label,
   choices,
-  storage = '',
+  requiredBytes = 0,
   value,
   onChange,
   error,
 }: DataNodeFieldProps) {
   const hasMostFreeSpace = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
-  const requiredBytes = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
   const isFull = ({ free }: NodeChoice): boolean => free !== null && free < requiredBytes
   // Nodes with too little space are disabled. If every node is too full, they all stay selectable.
   const anyNodeHasSpace = !choices.every(isFull)

@@ -63,9 +63,10 @@ export const templateEntry = z.object({
   sentence: z.string(),
   category: z.string(),
   version: z.string(),
-  /** Resource requirements, such as `1 GiB`. Empty if unknown or not applicable. */
+  /** The required memory, such as `1 GiB`. Empty if unknown or not applicable. */
   memory: z.string(),
-  storage: z.string(),
+  /** The disk space that the data needs. */
+  storageBytes: z.number().optional(),
   /**
    * The settings for exposing the app's web UI. If the user enters no domain, Swarmdeck suggests publishing
    * `port`. Null if the app has no web UI, or if the stack files already expose the UI.

@@ -283,6 +283,8 @@ export const service = z.object({
       /** The failed task's own error. Set only if `engine` has another message, such as a health check's output. */
       taskError: z.string().nullish(),
       remedy: z.string().optional(),
+      /** True if the last task was killed, and not because of its health check. */
+      isKilled: z.boolean().optional(),
       /** Set if the tasks lack a suitable node, a network address or, possibly, valid registry credentials. */
       lacks: z.enum(['node', 'address', 'credentials']).optional(),
       /** Set if the tasks fail because the mount of this volume has a stale file handle. */

@@ -99,7 +99,7 @@ const diagnoseAddresses = memoize(
 
 /** Exit code 137 means “out of memory” only if the node has reported an OOM kill. */
 function diagnoseKill({ id, reason }: Service, state: ClusterState): Diagnosis | null {
-  if (reason?.plain.includes('137 (killed)') !== true) return null
+  if (reason?.isKilled !== true) return null
   const kills = state.pressures?.find((each) => each.kind === 'outOfMemory' && each.id === id)
   const description = kills && describePressure(kills, state)
   return description?.action ? { remedy: description.remedy, action: description.action } : null

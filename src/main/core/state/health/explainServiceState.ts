@@ -20,6 +20,7 @@ import {
   mayLackCredentials,
   missingPathRemedy,
   remedyFor,
+  isKilled,
 } from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'
 import { getSlotKey } from '../taskOrder.ts'
@@ -184,8 +185,9 @@ const HEALTH_CHECK_PREFIX = 'Last health check, '
 export const evidenceOf = ({ healthCheck, error, message }: Task): string | null =>
   healthCheck === undefined ? (error ?? (message || null)) : HEALTH_CHECK_PREFIX + healthCheck
 
-const describeEvidence = (task: Task): Pick<Reason, 'engine' | 'taskError'> => ({
+const describeEvidence = (task: Task): Pick<Reason, 'engine' | 'taskError' | 'isKilled'> => ({
   engine: evidenceOf(task),
+  ...(isKilled(task) && { isKilled: true }),
   ...(task.healthCheck !== undefined && { taskError: task.error }),
 })
 

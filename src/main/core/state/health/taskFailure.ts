@@ -19,6 +19,9 @@ export const PROBABLY_UNHEALTHY = `probably an ${UNHEALTHY}`
 
 export const isUnhealthy = ({ error }: Pick<Task, 'error'>): boolean => error?.includes(UNHEALTHY) === true
 
+export const isKilled = (task: Pick<Task, 'error' | 'exitCode'>): boolean =>
+  !isUnhealthy(task) && (task.exitCode === 137 || task.error?.includes('non-zero exit (137)') === true)
+
 export const lacksAddress = ({ error }: Pick<Task, 'error'>): boolean =>
   /ip addresses may be exhausted|could not find an available IP/i.test(error ?? '')
 

@@ -41,9 +41,10 @@ const config = z.object({
   importMap: z.string().optional(),
 })
 
+const LUME = /"lume\//
 const frameworks = [
   [/\$fresh\/|@fresh\/core/, 'Fresh'],
-  [/"lume\//, 'Lume'],
+  [LUME, 'Lume'],
   [/@oak\/oak|\/x\/oak\b/, 'Oak'],
   [/\bhono\b/, 'Hono'],
 ] as const
@@ -74,7 +75,8 @@ export const deno: Detect = async (folder, overrides) => {
 
   const importMap = denoConfig.importMap?.replace(/^\.\//, '') ?? ''
   const dependencyText = [text, packageText, await read(importMap), entry?.text].join('\n')
-  const title = frameworks.find(([test]) => test.test(dependencyText))?.[1] ?? 'Deno'
+  const [pattern, title = 'Deno'] = frameworks.find(([test]) => test.test(dependencyText)) ?? []
+  const isLume = pattern === LUME
   const version = fullVersion(
     overrides.version ??
       (await readPinnedVersion(folder, 'deno', '.dvmrc', '.deno-version')) ??
@@ -98,8 +100,8 @@ export const deno: Detect = async (folder, overrides) => {
     build !== '' && runInstruction(build),
   ]
   const source = file ?? (paths.has('deno.lock') ? 'deno.lock' : '')
-  const server = title === 'Lume' ? null : await findStartCommand(folder, tasks, entry)
-  const pages = title === 'Lume' ? '_site' : /\bvite build\b/.test(tasks['build'] ?? '') ? 'dist' : null
+  const server = isLume ? null : await findStartCommand(folder, tasks, entry)
+  const pages = isLume ? '_site' : /\bvite build\b/.test(tasks['build'] ?? '') ? 'dist' : null
   const takes: Detected['takes'] = ['version', 'build', 'start']
   const common = { title, version, build, takes }
   if (server === null && !overrides.start) {
@@ -112,7 +114,7 @@ export const deno: Detect = async (folder, overrides) => {
       dockerfile: lines(
         `FROM denoland/deno:${version} AS build`,
         ...buildSteps,
-        ...nginxStage(`--from=build /app/${pages}`, port, title === 'Lume' ? 'pages' : 'app'),
+        ...nginxStage(`--from=build /app/${pages}`, port, isLume ? 'pages' : 'app'),
       ),
       because: `${source || 'package.json'} that builds static pages into ${pages}`,
     }

@@ -49,14 +49,11 @@ interface BuildTool {
   readonly because: string
 }
 
-const detectFramework = (text: string): string =>
-  /spring-?boot/i.test(text)
-    ? 'Spring Boot'
-    : /quarkus/i.test(text)
-      ? 'Quarkus'
-      : /ktor/i.test(text)
-        ? 'Ktor'
-        : 'Java'
+function detectFramework(text: string): { readonly title: string; readonly needsUberJar?: true } {
+  if (/spring-?boot/i.test(text)) return { title: 'Spring Boot' }
+  if (/quarkus/i.test(text)) return { title: 'Quarkus', needsUberJar: true }
+  return { title: /ktor/i.test(text) ? 'Ktor' : 'Java' }
+}
 
 /** Reads the target Java release from a build file (`1.8` means Java 8). Defaults to 17. */
 const findRelease = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 17)
@@ -75,9 +72,9 @@ async function detectMaven({ paths, read }: AppFolder): Promise<BuildTool | null
       text,
     ) && !/<packaging>pom</.test(text)
   const module = /<modules>/.test(root) ? modules.find(([, text]) => isApp(text))?.[0] : undefined
-  const title = detectFramework(all)
+  const { title, needsUberJar } = detectFramework(all)
   const moduleFlags = module === undefined ? '' : ` -pl ${module} -am`
-  const uberJarFlag = title === 'Quarkus' ? ' -Dquarkus.package.jar.type=uber-jar' : ''
+  const uberJarFlag = needsUberJar ? ' -Dquarkus.package.jar.type=uber-jar' : ''
   return {
     title,
     release: findRelease(
@@ -111,7 +108,7 @@ async function detectGradle({ paths, read }: AppFolder): Promise<BuildTool | nul
   const name = task?.[1] ?? 'assemble'
   const target = module === undefined ? name : `:${module.replaceAll('/', ':')}:${name}`
   return {
-    title: detectFramework(all),
+    title: detectFramework(all).title,
     release: findRelease(
       all,
       /(?:JavaLanguageVersion\.of\(|JavaVersion\.VERSION_(?:1_)?|jvmToolchain\(|sourceCompatibility\s*=\s*['"]?(?:1\.)?)(\d+)/,

@@ -43,9 +43,10 @@ export const php: Detect = async ({ paths, read }, overrides) => {
   const required = parseRequirements(text)
   const version = overrides.version ?? findNewestVersion(required['php'], releases)
   const isLaravel = paths.has('artisan')
+  const isSymfony = !isLaravel && 'symfony/framework-bundle' in required
   const title = isLaravel
     ? 'Laravel'
-    : 'symfony/framework-bundle' in required
+    : isSymfony
       ? 'Symfony'
       : paths.has('wp-load.php') || 'roots/wordpress' in required
         ? 'WordPress'
@@ -92,7 +93,7 @@ export const php: Detect = async ({ paths, read }, overrides) => {
         : [
             'COPY --from=composer:2 /usr/bin/composer /usr/local/bin/composer',
             'ENV COMPOSER_ALLOW_SUPERUSER=1 COMPOSER_CACHE_DIR=/root/.composer/cache',
-            title === 'Symfony' && 'ENV APP_ENV=prod',
+            isSymfony && 'ENV APP_ENV=prod',
             !hasLocalPackages && `COPY composer.json ${paths.has('composer.lock') ? 'composer.lock ' : ''}./`,
             !hasLocalPackages && composer('install --no-dev --no-interaction --no-scripts --no-autoloader'),
             'COPY --chown=www-data:www-data . .',

@@ -39,7 +39,7 @@ export const ruby: Detect = async (folder, overrides) => {
   ].map(([, name = '']) => name)
   const app = await detectServer(folder, gems)
   if (app === null) return null
-  const isRails = app.title === 'Rails'
+  const { isRails = false } = app
   const version = overrides.version ?? (await detectVersion(folder, gemfile, lock))
   const build = overrides.build ?? app.build
   const start = overrides.start || app.start
@@ -106,6 +106,7 @@ async function detectVersion(folder: AppFolder, gemfile: string, lock: string): 
 
 interface Server {
   readonly title: string
+  readonly isRails?: true
   readonly build: string
   readonly start: string
   readonly because: string
@@ -123,6 +124,7 @@ async function detectServer({ paths, read }: AppFolder, gems: readonly string[])
       gems.some((name) => assetGems.test(name)) && !/^\s*config\.api_only\s*=\s*true/m.test(application)
     return {
       title: 'Rails',
+      isRails: true,
       build: hasAssets ? 'SECRET_KEY_BASE=unused bundle exec rails assets:precompile' : '',
       start: usesSqlite ? `bundle exec rails db:prepare && exec ${server}` : server,
       because: 'Gemfile and config/application.rb',

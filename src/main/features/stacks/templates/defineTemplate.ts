@@ -27,7 +27,8 @@ export interface TemplateDefinition {
   readonly sentence: string
   readonly category: (typeof TEMPLATE_CATEGORIES)[number]
   readonly memory: string
-  readonly storage?: string
+  /** Part of the digest, so another notation would offer an update to every stack. */
+  readonly storage?: `${number} GiB${'' | ' or more'}` | 'Varies'
   /**
    * The service that serves the app's website. `port` is the container port. `published` is the published
    * port that the form suggests, and defaults to `port`.
@@ -90,7 +91,7 @@ export function defineTemplate(definition: TemplateDefinition): Template {
       category,
       version,
       memory,
-      storage,
+      storageBytes: (Number.parseInt(storage, 10) || 0) * 2 ** 30,
       site:
         site === undefined ? null : { port: site.published ?? site.port, domain: site.domain ?? 'optional' },
       place,

@@ -117,7 +117,6 @@ export function parseDokployTemplate(folder: DokployFolder, catalog: string): Te
       category: toLabel(meta.tags?.[0] ?? 'other'),
       version: meta.version ?? '',
       memory: '',
-      storage: '',
       site:
         firstRoute === undefined
           ? null

@@ -69,7 +69,6 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
     category: categories?.[0] ?? 'Other',
     version: '',
     memory: '',
-    storage: '',
     // The template's Compose file publishes its own ports.
     site: null,
     firstVisit: UNCHECKED_FIRST_VISIT,

@@ -173,7 +173,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
             <StorageNodeSelect
               label="Storage node"
               choices={nodeChoices}
-              storage={template.storage}
+              requiredBytes={template.storageBytes}
               value={form.node}
               onChange={(node) => set({ node })}
               error={getFieldError('node', '')}

@@ -12,7 +12,6 @@ const git: TemplateEntry = {
   category: 'Development',
   version: '1',
   memory: '',
-  storage: '',
   site: { port: 3000, domain: 'optional' },
   place: 'any',
   fields: [
