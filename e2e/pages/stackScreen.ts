@@ -35,7 +35,7 @@ export class StackScreen {
     await main.getByRole('link').getByText(template, { exact: true }).click()
     await expect(main.getByRole('textbox', { name: 'Name', exact: true })).toBeFocused()
     await page.keyboard.type(stack)
-    await this.#screen.button(`Create ${stack}`).click()
+    await this.#screen.button('Review and deploy').click()
     await expect(this.summary).toBeVisible()
   }
 
@@ -57,7 +57,7 @@ export class StackScreen {
   }
 
   async plan(): Promise<void> {
-    await this.#screen.button('Plan').click()
+    await this.#screen.button('Review and deploy').click()
     await expect(this.summary).toBeVisible()
   }
 

@@ -100,7 +100,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
     await mouse.click(sidebarLink('Stacks'))
     await mouse.click(button('New stack').or(main.getByRole('link', { name: 'New stack', exact: true })))
     await mouse.click(main.getByRole('link', { name: 'Uptime Kuma' }))
-    await mouse.click(button('Create uptime-kuma'))
+    await mouse.click(button('Review and deploy'))
     await mouse.click(button(/^Deploy/))
     await expect(tray).toContainText('Deploying uptime-kuma')
   })

@@ -156,7 +156,7 @@ test(
     await test.step('redeploy', async () => {
       const stack = new StackScreen(screen)
       await screen.goTo('stacks/shop')
-      await screen.main.getByRole('link', { name: 'Redeploy' }).click()
+      await screen.main.getByRole('link', { name: 'Review and deploy' }).click()
       await expect(stack.summary).toBeVisible(SLOW)
       await expectNoWarning('the plan after the recovery')
       await screen.main.getByRole('button', { name: /^Deploy/ }).click()

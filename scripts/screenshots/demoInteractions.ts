@@ -86,7 +86,7 @@ export async function planUpdate(page: Page): Promise<void> {
   await page.keyboard.insertText(
     '\n  banner:\n    image: registry.example.com/shop/banner:1.2.0\n    deploy:\n      replicas: 2',
   )
-  await press('Plan')(page)
+  await press('Review and deploy')(page)
   await page.getByRole('status', { name: 'Plan summary' }).waitFor({ timeout: 60_000 })
 }
 

@@ -53,7 +53,7 @@ test(
     await page.getByLabel('Stack name').fill('shop')
     await main.locator('.cm-content').press('ControlOrMeta+a')
     await page.keyboard.insertText(stackFile)
-    await page.getByRole('button', { name: 'Plan', exact: true }).click()
+    await page.getByRole('button', { name: 'Review and deploy', exact: true }).click()
     await page.getByRole('button', { name: 'Deploy shop', disabled: false }).click()
     await expect(page).toHaveURL(/step=deploy/)
     await page.getByRole('link', { name: /^Services/ }).click()

@@ -37,7 +37,7 @@ test(
     await screen.main.getByRole('link', { name: '1 Compose project' }).click(longTimeout)
     await screen.button('Convert to a stack…').click()
     await screen.button(/^Apply \d+ changes$/).click(longTimeout)
-    await screen.button('Plan').click()
+    await screen.button('Review and deploy').click()
     await expect(screen.region('Before you deploy')).toContainText('will be taken down first', longTimeout)
     await expect.soft(screen.region('Before you deploy').getByRole('listitem')).toHaveCount(1)
     await screen.button('Convert blog').click()
@@ -86,7 +86,7 @@ test.describe('on a worker that has pulled a newer image', () => {
 
       await screen.button('Convert to a stack…').click(longTimeout)
       await screen.button(/^Apply \d+ changes$/).click(longTimeout)
-      await screen.button('Plan').click()
+      await screen.button('Review and deploy').click()
       await screen.button('Convert blog').click(longTimeout)
       await expect(stack.outcome).toHaveAttribute('data-state', 'failed', longTimeout)
       await blog.sql('INSERT INTO posts VALUES (1001)')

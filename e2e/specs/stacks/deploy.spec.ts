@@ -92,7 +92,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   // Scale the service outside Swarmdeck. The next deployment plan must report this as a manual change.
   await docker('node1', 'service', 'scale', '--detach', 'shop_web=1')
   await screen.goTo('stacks/shop')
-  await screen.main.getByRole('link', { name: 'Redeploy' }).click()
+  await screen.main.getByRole('link', { name: 'Review and deploy' }).click()
   await stack.item('web').click()
   await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
 

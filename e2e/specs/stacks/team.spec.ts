@@ -68,13 +68,13 @@ test('follows a colleague’s deploys, waits for them, and turns the history off
     })
 
     await test.step('a plan that changed is confirmed again, with the same draft', async () => {
-      await screen.button('Plan again').click()
+      await screen.button('Review and deploy').click()
       await stack.deploy('shop')
       await expect(stack.outcome).toContainText('Waiting for bob@')
       await bob.run({ kind: 'service.scale', service: 'shop_worker', replicas: 3, stackFile: true })
       await handlers.actions.detach({ operationId: slow.id }, context)
       await expect(stack.outcome).toContainText('This deploy did not start.')
-      await screen.button('Review the new plan').click()
+      await screen.button('Review and deploy').click()
       await expect(stack.item('worker')).toBeVisible()
       await expect(main).toContainText('up to revision 5 by bob@')
       await screen.button('Keep my draft').click()

@@ -37,7 +37,7 @@ export function testStack({ handlers, context }: TestApp, connectionId: string, 
     deploy: async (...input: Parameters<typeof plan>) =>
       run({ kind: 'stack.deploy', stack, plan: (await plan(...input)).id }),
     savedText: async () => (await saved()).source.files[0]?.text ?? '',
-    /** The changes, problems and drift that Redeploy would show. */
+    /** The changes, problems and drift that the plan would show. */
     redeploy: async () => {
       const { items, findings } = await plan((await saved()).source)
       const { services } = await stacks.drift(ofStack, context)

@@ -18,7 +18,7 @@ export function getProblemPage(
     return kind === 'failure' ? { label: 'Show activity', to: address.activity(connectionId) } : null
   if (link.kind === 'rule') return { label: 'Show runs', to: address.rule(connectionId, link.id) }
   if (link.kind === 'stack')
-    return { label: 'Show plan', to: address.newestPlan(connectionId, link.name, true) }
+    return { label: 'Review and deploy', to: address.newestPlan(connectionId, link.name, true) }
   if (link.kind === 'node') return { label: 'Show node', to: address.node(connectionId, link.id) }
   return {
     label: kind === 'serviceUpdating' ? 'Follow' : 'Why?',

@@ -67,10 +67,10 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
                 component={Link}
                 size="xs"
                 variant="default"
-                aria-label={`Deploy ${stack} again`}
+                aria-label={`Review and deploy ${stack}`}
                 to={`${address.editStack(connectionId, stack)}?step=plan`}
               >
-                Deploy again…
+                Review and deploy
               </Button>
             </li>
           ))}

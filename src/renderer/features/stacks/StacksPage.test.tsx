@@ -18,7 +18,7 @@ it('lists drafts and removed stacks, with links to view the history and deploy a
   renderCluster(<StacksPage />, {
     answers: { ...drafts.answers, 'stacks.removed': () => [{ stack: 'old', number: 3, at, who: 'ada' }] },
   })
-  expect(await screen.findByRole('link', { name: 'Deploy old again' })).toHaveAttribute(
+  expect(await screen.findByRole('link', { name: 'Review and deploy old' })).toHaveAttribute(
     'href',
     expect.stringContaining('/stacks/old/edit?step=plan'),
   )

@@ -35,7 +35,13 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
   const editor = address.editStack(connectionId, name)
   const editing: ObjectActions = [
     { label: 'Edit', group: 'change', hasButton: true, icon: IconCode, to: editor },
-    { label: 'Redeploy', group: 'change', hasButton: true, icon: IconListCheck, to: `${editor}?step=plan` },
+    {
+      label: 'Review and deploy',
+      group: 'change',
+      hasButton: true,
+      icon: IconListCheck,
+      to: `${editor}?step=plan`,
+    },
   ]
   const restore: ObjectAction = {
     label: 'Restore from a backup…',

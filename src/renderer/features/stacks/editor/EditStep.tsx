@@ -145,7 +145,7 @@ export function EditStep(props: EditStepProps) {
                 leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />}
                 onClick={plan}
               >
-                Plan
+                Review and deploy
               </Button>
             </DisabledReason>
           </>

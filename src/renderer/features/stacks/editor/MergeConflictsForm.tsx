@@ -48,7 +48,7 @@ export function MergeConflictsForm({ conflicts, origin, onResolve }: MergeConfli
         ))}
         <div>
           <Button type="submit" size="sm" disabled={conflicts.some(({ id }) => choices[id] === undefined)}>
-            Show plan
+            Review and deploy
           </Button>
         </div>
       </form>

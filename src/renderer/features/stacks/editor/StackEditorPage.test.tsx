@@ -63,7 +63,7 @@ describe('a new stack', () => {
     await userEvent.click(screen.getByRole('button', { name: /^Compose file/ }))
     expect(await findEditor()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Review and deploy' }))
     expect(screen.getByRole('textbox', { name: 'Stack name' })).toBeInvalid()
     expect(view.inputsOf('stacks.plan')).toEqual([])
     await userEvent.type(screen.getByRole('textbox', { name: 'Stack name' }), 'shop{Enter}')
@@ -193,11 +193,11 @@ describe('an existing stack', () => {
         conflicts: [conflict],
       }),
     })
-    expect(await screen.findByRole('button', { name: 'Show plan' })).toBeDisabled()
+    expect(await screen.findByRole('button', { name: 'Review and deploy' })).toBeDisabled()
     await userEvent.click(
       screen.getByRole('radio', { name: 'Use the repository’s version', description: 'Removed' }),
     )
-    await userEvent.click(screen.getByRole('button', { name: 'Show plan' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Review and deploy' }))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     expect(view.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({ choices: { a: 'theirs' } })
     expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: merged }])

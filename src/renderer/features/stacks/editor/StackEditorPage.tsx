@@ -186,7 +186,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
           <div className={classes.repository}>
             <RepositoryForm
               title="Change the repository, branch or path"
-              submitLabel="Show plan"
+              submitLabel="Review and deploy"
               initial={{ url: gitOrigin.url, ref: gitOrigin.ref, path: gitOrigin.path }}
               onSubmit={async (from) => {
                 const latest = await client.stacks.newestFiles({ connectionId, stack, from })

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
-import { isBeforeTurn, isPlanChanged } from '../../../../shared/state/deployTurn.ts'
+import { isBeforeTurn } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import { newObjectName } from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
@@ -123,7 +123,7 @@ export function DeployProgress(props: DeployProgressProps) {
           </Button>
           {operation.state !== 'running' && operation.state !== 'converged' && (
             <Button variant="default" size="md" onClick={onPlanAgain}>
-              {isPlanChanged(operation.error) ? 'Review the new plan' : 'Plan again'}
+              Review and deploy
             </Button>
           )}
           <Button size="md" component={Link} to={address.stack(connectionId, stack)}>

@@ -222,7 +222,7 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
           </DisabledReason>
           <DisabledReason reason={disabledReason}>
             <Button type="submit" loading={generateFiles.isPending && generateFiles.variables === 'plan'}>
-              Create {form.stack}
+              Review and deploy
             </Button>
           </DisabledReason>
         </footer>
