@@ -18,7 +18,7 @@ const letters = 'abcdefghijklmnopqrstuvwxyz'
 export const canStartLab = 'SWARMDECK_OWN_LABS' in process.env || 'SWARMDECK_LAB' in process.env
 
 /** The header of lab.sh describes these systems. */
-export type LabSystem = 'sid' | 'sid-overlay2' | 'trixie' | 'local' | 'server' | 'bare'
+export type LabSystem = 'sid' | 'sid-overlay2' | 'trixie' | 'local' | 'server' | 'server-rust' | 'bare'
 
 export interface FreshLabOptions {
   /** The number of hosts (node1, node2, …) that run `system`. */

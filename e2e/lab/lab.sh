@@ -33,6 +33,7 @@
 #   trixie          Engine 26.1 with overlay2
 #   local           this computer's system and Engine (20.10 on Debian 12) with overlay2
 #   server          like sid, with systemd, PAM, sudo, `reboot`, and ufw, which allows only SSH
+#   server-rust     like server, with sudo-rs and the Rust coreutils, as on Ubuntu 26.04
 #   bare            like server, on Debian 13 without Docker
 #
 # Several labs can run at once if each has its own LAB (folder, default /var/tmp/swarmdeck-lab), LAB_NAME (a prefix of 1 to 6
@@ -44,7 +45,7 @@
 # forwarding (so a client has to fall back to `docker system dial-stdio`). Accounts:
 #   root  key  $LAB/id_ed25519           ops   password "swarm" or the same key; in group docker
 #   root  key  $LAB/id_locked (passphrase "open sesame")   guest password "guest"; NOT in group docker
-# server and bare have no port 2222. There, ops may use sudo with its password, and admin (same key; NOT in group docker) without one.
+# The systems with systemd have no port 2222. There, ops may use sudo with its password, and admin (same key; NOT in group docker) without one.
 # Registry: registry.lab:5000 (plain HTTP, known to every host; from this machine $LAB_NET.2:5000). Images pushed there by `up`:
 #   web:1.0 web:2.0 (httpd on 80, /index.html names the version) · crash:1.0 (exits 3 after 1 s)
 #   sick:1.0 (healthcheck always fails) · chatty:1.0 (prints RATE lines/s, env RATE, default 10)

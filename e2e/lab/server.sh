@@ -21,6 +21,16 @@ configure_server() {
   cp -a "$disk/root/.ssh" "$disk/home/admin/"; chown -R 2003:2003 "$disk/home/admin"
   tr -d - </proc/sys/kernel/random/uuid >"$disk/etc/machine-id"
   echo "{ \"insecure-registries\": [\"$REGISTRY\"], $(image_store "$(system_of "$1")") }" >"$disk/etc/docker/daemon.json"
+  [ "$(system_of "$1")" != server-rust ] || link_rust_tools "$disk"
+}
+
+# Makes sudo-rs and the Rust coreutils the defaults on disk $1, except for the programs that Ubuntu takes from elsewhere.
+link_rust_tools() {
+  local folder=/usr/lib/cargo/bin/coreutils tool
+  mkdir -p "$1/usr/bin"; ln -s sudo-rs "$1/usr/bin/sudo"
+  for tool in "$(base_of server-rust)$folder"/*; do
+    [[ ${tool##*/} =~ ^(cp|mv|rm|kill|uptime|more|hostname)$ ]] || ln -s "$folder/${tool##*/}" "$1/usr/bin/"
+  done
 }
 
 # Moves this process into a new cgroup, which becomes the root cgroup of host $1 for one boot.

@@ -6,12 +6,12 @@ DATABASE_PACKAGES=postgresql,mariadb-server,redis-server,libnss-wrapper
 
 base_of() { [ "$1" = local ] && echo / || echo "${BASES:-/var/tmp}/lab-base-${1%-overlay2}"; }
 system_of() { echo "$(<"$LAB/$1/system")"; }
-is_server() { [[ $(system_of "$1") =~ ^(server|bare)$ ]]; }
+is_server() { [[ $(system_of "$1") =~ ^(server|server-rust|bare)$ ]]; }
 
 # Prints the setting in daemon.json that selects the image store of system $1.
 image_store() {
   case $1 in
-    sid|server) echo '"features": { "containerd-snapshotter": true }' ;;
+    sid|server*) echo '"features": { "containerd-snapshotter": true }' ;;
     *) echo '"storage-driver": "overlay2"' ;;
   esac
 }
@@ -24,12 +24,13 @@ base() {
     sid|sid-overlay2) suite=sid packages=$DOCKER_PACKAGES,curl,zstd ;;
     trixie) suite=trixie packages=$DOCKER_PACKAGES ;;
     server) suite=sid packages=$DOCKER_PACKAGES,$SERVER_PACKAGES ;;
+    server-rust) suite=sid packages=$DOCKER_PACKAGES,$SERVER_PACKAGES,sudo-rs,rust-coreutils,zstd ;;
     bare) suite=trixie packages=$SERVER_PACKAGES ;;
     vm-kernel) suite=trixie packages=user-mode-linux ;;
     app-images) suite=bookworm packages=netbase ;;
     databases) suite=bookworm packages=$DATABASE_PACKAGES ;;
     databases-newer) suite=trixie packages=$DATABASE_PACKAGES ;;
-    *) fail "unknown system '$1'; use sid, sid-overlay2, trixie, local, server or bare" ;;
+    *) fail "unknown system '$1'; use sid, sid-overlay2, trixie, local, server, server-rust or bare" ;;
   esac
   packages=$packages,$COMMON_PACKAGES
   exec 8>"$root.lock"; flock 8                       # concurrent builds would delete each other's files

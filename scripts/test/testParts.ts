@@ -79,6 +79,7 @@ export function requirementsOf(file: string, source: string): Requirements {
   const bases = Object.entries({
     bare: /(system|node\d): 'bare'/,
     server: /(system|node\d): 'server'/,
+    'server-rust': /(system|node\d): 'server-rust'/,
     trixie: /(system|node\d): 'trixie'/,
     databases: /\('databases'\)/,
     'databases-newer': /\('databases', 'newer'\)/,
