@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { id, never, createThreeNodes, type ThreeNodes } from '../../../testing/docker/threeNodesFixture.ts'
@@ -27,6 +27,31 @@ it('reports a refused login instead of a missing key file that was tried after i
   }
   await expect(connectToNode('n2', candidates, deps, never)).rejects.toThrow('Refused.')
   expect(errors).toEqual([])
+})
+
+it.each([
+  [new AppError('docker.permission', 'No.', { details: { isSudoRefused: true } }), 1],
+  [new AppError('nodeLink.otherMachine', 'No.'), 2],
+])('lets a parallel route look for Docker unless sudo has refused: %#', async (error, attempts) => {
+  const candidates = [22, 2222].map((port) => ({
+    way: 'direct' as const,
+    endpoint: endpoint.parse({ kind: 'ssh', host: 'node.invalid', user: 'ops', port }),
+    secrets: { hops: [] },
+  }))
+  const slow = Promise.withResolvers<never>()
+  const engine = vi.fn(() => slow.promise)
+  const deps = {
+    open: (candidate: unknown) => {
+      if (candidate === candidates[1]) setImmediate(() => slow.reject(error))
+      return { ...fakeHost({ run: () => ({}) }), overSsh: true as const, engine }
+    },
+    release: async () => {},
+    isVerified: () => false,
+    onStep: () => {},
+    hasPrompted: () => false,
+  }
+  await expect(connectToNode('n2', candidates, deps, never)).rejects.toThrow('No.')
+  expect(engine).toHaveBeenCalledTimes(attempts)
 })
 
 describe('a node connection test', () => {

@@ -3,6 +3,7 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { hostAddress } from '../hosts/address.ts'
+import { Semaphore } from '../jobs/semaphore.ts'
 import { inspectNode, type NodeInspection } from './inspectNode.ts'
 import { getCredentialsKey, getRouteKey, type RouteCandidate } from './routeCandidates.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -80,6 +81,8 @@ export async function connectToNode(
   const failures: Failure[] = []
   /** A parallel route would ask the SSH agent again. */
   const waitingForAgent = new Set<Host>()
+  /** Routes log in in parallel, but look for Docker in turn, so that sudo refuses only once. */
+  const inspections = new Semaphore(1)
   const raceController = new AbortController()
   const attemptSignal = AbortSignal.any([signal, raceController.signal])
 
@@ -93,7 +96,15 @@ export async function connectToNode(
       if (wait === 'agent') waitingForAgent.add(host)
       if (wait) onStep(step)
     })
+    let endTurn = (): void => {}
     try {
+      if (host.overSsh === true) {
+        onStep(`Connecting to ${host.address}`)
+        await host.shell(attemptSignal)
+        endTurn = await inspections.acquire(attemptSignal)
+        const refused = failures.find(({ error }) => error.details?.['isSudoRefused'] === true)
+        if (refused) throw refused.error
+      }
       const inspection = await inspectNode(
         host,
         nodeId,
@@ -114,6 +125,7 @@ export async function connectToNode(
         rejectedCredentials.add(getCredentialsKey(candidate))
       else queue.length = 0 // Other errors, such as an untrusted host key, would affect every route.
     } finally {
+      endTurn()
       unsubscribe?.()
       waitingForAgent.delete(host)
     }
