@@ -10,7 +10,8 @@ import type { Host, Shell } from './host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { sshTo } from '../../../testing/lab/labMachines.ts'
 import { openHost } from './openHost.ts'
-import { classifySudoError, SudoPassword, sudoPasswordOf, RejectedPasswords } from './sudoPassword.ts'
+import { classifySudoError } from '../ssh/sudoOutput.ts'
+import { SudoPassword, sudoPasswordOf, RejectedPasswords } from './sudoPassword.ts'
 
 const never = new AbortController().signal
 const asRoot = { signal: never, asRoot: true }

@@ -8,7 +8,7 @@ import { hopName, DEFAULT_DOCKER_SOCKET } from '../../dockerEndpoints/endpoint.t
 import { createEngineLink, type EngineLink } from './engineTransport.ts'
 import type { Attempt, TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../../store/endpointSecrets.ts'
-import { classifySudoError, findSudoReason, REQUIRETTY_HINT, requiresTty } from '../../hosts/sudoPassword.ts'
+import { classifySudoError, findSudoReason, REQUIRETTY_HINT, requiresTty } from '../../ssh/sudoOutput.ts'
 import { SshLink } from './sshTransport.ts'
 import type { TransportAgent } from './transportAgent.ts'
 import { isPasswordExpired, passwordExpiredError } from '../../ssh/expiredPassword.ts'

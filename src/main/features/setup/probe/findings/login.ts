@@ -6,7 +6,7 @@ import {
   findSudoReason,
   REQUIRETTY_HINT,
   requiresTty,
-} from '../../../../core/hosts/sudoPassword.ts'
+} from '../../../../core/ssh/sudoOutput.ts'
 import { blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
 const hostKeyCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
