@@ -128,14 +128,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
   })
   const { store, clusters, nodeConnections } = core
   const tools: GetTools = (...args) => all.get().tools(...args)
-  // Work that repeats must not retry credentials that a node has rejected, because each attempt would be
-  // another failed login.
-  const repeatingTools: GetTools = (connection, caller) => ({
-    ...tools(connection, caller),
-    nodeHost: (nodeId, signal) => nodeConnections.host(connection.id, nodeId, signal),
-  })
   const previewTools: GetTools = (connection, caller) => ({
-    ...repeatingTools(connection, caller),
+    ...tools(connection, caller),
     clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
   })
 
@@ -176,7 +170,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     git: stacks.git,
     tools: previewTools,
   })
-  const siteChecks = createSiteChecksFeature(core, repeatingTools)
+  const siteChecks = createSiteChecksFeature(core, tools)
   const alerts = createAlertsFeature(core, {
     metrics: metrics.metrics,
     operations: () => operations.operations.list(),
@@ -306,7 +300,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createServicesFeature(core),
     createShareLocationsFeature(core, backups.moveHistory),
     createMoveFeature(core, {
-      tools: repeatingTools,
+      tools,
       journal: operations.journal,
       moveBackupHistory: backups.moveHistory,
       copyAppImage: copyImage,

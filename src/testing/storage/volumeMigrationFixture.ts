@@ -8,7 +8,7 @@ import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { formatOperation, type LabApp } from '../lab/labApp.ts'
 import type { ShareInput } from '../../shared/model/data/networkShare.ts'
-import { draftMigration } from '../../shared/storage/migrationForm.ts'
+import { draftMigration } from '../../shared/state/migrationForm.ts'
 import type { Volume } from '../../shared/model/data/volume.ts'
 
 export const clientOf = ({ app, context }: LabApp) => localClient(contract, app.handlers, context.caller)

@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FeedHistory } from '../state/read/services.ts'
-import { PULL_ALLOWANCE_MS } from './timeouts.ts'
+import { PULL_ALLOWANCE_MS } from '../jobs/timeouts.ts'
 
 export interface PollStatus {
   /** Polling continues as long as this is `running`. */

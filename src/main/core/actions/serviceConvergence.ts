@@ -19,7 +19,7 @@ import { EARLY_EXIT, findBlamedTask, selectUpdatable } from '../state/health/pau
 import { isIdle, readReplicas, type ReplicaRules } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
-import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
+import { formatTimeout, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import { StallTimer, type Nodes, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 

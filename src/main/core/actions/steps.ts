@@ -2,7 +2,7 @@
 // A step can check whether its work is already done, so running the same steps again resumes the action.
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep, StepFacts } from '../../../shared/state/operation.ts'
-import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
+import { RETRY_TIMEOUT_MS, unreachableError } from '../jobs/timeouts.ts'
 import { runPoller } from './pollProgress.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 import type { Engine } from '../docker/engine.ts'

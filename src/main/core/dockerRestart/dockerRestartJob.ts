@@ -1,7 +1,7 @@
 // Starts, monitors and stops a job that runs on a node while Docker is stopped. The job survives lost connections.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import { formatTimeout } from '../actions/timeouts.ts'
+import { formatTimeout } from '../jobs/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import type { Shell } from '../hosts/host.ts'
 import type { Job } from './dockerRestartScript.ts'

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net'
 import { isLoopbackOrUnspecified } from '../../../shared/network/addresses.ts'
 import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { stallError, STALL_TIMEOUT_MS } from '../actions/timeouts.ts'
+import { stallError, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import type { Host } from '../hosts/host.ts'
 import { logIn, loginCommands, logoutScript, type LoginFailure, type LoginOptions } from './directLogin.ts'
 import { brokenPipeError, findNodeCli, toNodeCommand, type NodeCli, type NodeCommand } from './nodeCli.ts'

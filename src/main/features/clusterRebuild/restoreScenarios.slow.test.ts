@@ -11,7 +11,7 @@ import { localClient } from '../../../shared/rpc/localClient.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
-import { STALL_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
+import { STALL_TIMEOUT_MS } from '../../core/jobs/timeouts.ts'
 import { startWebHost } from '../../server/webServer.ts'
 import { DEMO_PASSPHRASE } from '../backups/encryption/demoEncryption.ts'
 

@@ -17,7 +17,7 @@ import type { DrainContext, PlacementIndex, ServiceMove } from './drain/drainPla
 import { quorumOf, faultToleranceOf } from './roles/quorum.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import { isDatabase, publishesDatabasePort } from '../../../shared/databases/databasePorts.ts'
-import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/swarm/unpin.ts'
+import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/state/unpin.ts'
 import { namesNode } from '../../../shared/swarm/dataPin.ts'
 
 export type FailureAnalysisState = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>

@@ -11,7 +11,7 @@ import {
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
-import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
+import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/jobs/timeouts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { type RawService, type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'

@@ -34,7 +34,7 @@ import {
 } from './relocationPlan.ts'
 import { describeUnreachable } from './relocationPreview.ts'
 import { NodeRelocation, POLL_INTERVAL_MS, RELEASE_TIMEOUT_MS } from './nodeRelocation.ts'
-import { stallError } from '../../core/actions/timeouts.ts'
+import { stallError } from '../../core/jobs/timeouts.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /** The volumes that this process is recreating. Two runs at once could leave the nodes on different locations. */

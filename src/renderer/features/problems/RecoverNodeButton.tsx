@@ -12,7 +12,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from '../../ui/NumberedSteps.module.css'
 import { toRemoveAction } from '../nodeConnections/nodeHelpers.ts'
 import { RejoinButton } from './RejoinButton.tsx'
-import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/swarm/unpin.ts'
+import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/state/unpin.ts'
 
 export function RecoverNodeButton({
   id,

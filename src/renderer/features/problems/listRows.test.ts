@@ -4,7 +4,7 @@ import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import { health, reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { buildUncountedGroups } from './listRows.ts'
-import { toUnpinAction } from '../../../shared/swarm/unpin.ts'
+import { toUnpinAction } from '../../../shared/state/unpin.ts'
 
 const now = Date.parse('2026-01-02T12:00:00.000Z')
 const finding = (

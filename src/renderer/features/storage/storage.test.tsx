@@ -8,7 +8,7 @@ import type { NodeVolume, Volume, VolumeInventory } from '../../../shared/model/
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { pickVisibleResult } from '../../api/useNodeScan.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { suggestVolumeName } from '../../../shared/storage/migrationForm.ts'
+import { suggestVolumeName } from '../../../shared/state/migrationForm.ts'
 import { NewVolumePage } from './NewVolumePage.tsx'
 import { SharesPage } from './SharesPage.tsx'
 import { StoragePage } from './StoragePage.tsx'

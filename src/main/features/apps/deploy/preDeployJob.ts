@@ -2,7 +2,7 @@
 // secrets and volumes.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { StallTimer } from '../../../core/actions/progressPoller.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {

@@ -1,7 +1,7 @@
 // Connects a node to the registry embedded in Swarmdeck, through a reverse SSH tunnel.
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../../shared/errors.ts'
-import { formatTimeout } from '../../../core/actions/timeouts.ts'
+import { formatTimeout } from '../../../core/jobs/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'

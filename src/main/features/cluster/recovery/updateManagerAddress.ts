@@ -5,7 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools, AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
-import { STALL_TIMEOUT_MS, stallError } from '../../../core/actions/timeouts.ts'
+import { STALL_TIMEOUT_MS, stallError } from '../../../core/jobs/timeouts.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { watchRoleChange } from '../../../core/actions/watchRoleChange.ts'
 import {

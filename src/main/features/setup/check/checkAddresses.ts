@@ -1,5 +1,5 @@
 // Finds changed addresses and cloned servers before servers are added to an existing swarm.
-import { explainLoopbackAddress } from '../../../../shared/swarm/loopbackAddress.ts'
+import { explainLoopbackAddress } from '../../../../shared/network/loopbackAddress.ts'
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { hostOf, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'

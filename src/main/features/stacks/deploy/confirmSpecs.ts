@@ -6,7 +6,7 @@ import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction
 import { formatList } from '../../../core/actions/previewText.ts'
 import { trackRequestedSpec } from '../../../core/actions/requestedSpec.ts'
 import { retryRequest, runToEnd } from '../../../core/actions/steps.ts'
-import { CONNECTION_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { listServices } from '../../../core/docker/api/services.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { rawService } from '../../../core/state/read/rawService.ts'

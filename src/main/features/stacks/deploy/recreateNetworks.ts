@@ -2,7 +2,7 @@
 // that node has stopped. The network looks like any other, until Docker rejects a service that uses it.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
-import { formatTimeout, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { formatTimeout, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { getDockerMessage } from '../../../core/docker/toAppError.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'

@@ -24,7 +24,7 @@ import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { readServices, toSpecChange } from '../../services/index.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
-import { canUnpin } from '../../../../shared/swarm/unpin.ts'
+import { canUnpin } from '../../../../shared/state/unpin.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
 import { assertOwnFolder } from './checkOverlap.ts'
 

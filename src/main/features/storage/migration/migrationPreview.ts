@@ -10,7 +10,7 @@ import { movedSpec } from './switchVolume.ts'
 import { getVolumeLocation } from '../volumes/volumeLocation.ts'
 import { describeChownRisks } from './chownRisk.ts'
 import { describeKeptPin, unpinnedSpec } from './unpinMigrated.ts'
-import { findUnpinRisk } from '../../../../shared/swarm/unpin.ts'
+import { findUnpinRisk } from '../../../../shared/state/unpin.ts'
 
 /** Throws the same errors as `planMigration`. */
 export async function previewMigration(action: MigrateAction, context: ActionContext): Promise<PreviewBody> {

@@ -9,7 +9,7 @@ import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAc
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
-import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
+import { PULL_ALLOWANCE_MS } from '../../../core/jobs/timeouts.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { withProgress } from '../../../core/actions/withProgress.ts'
 import { whileNodesRespond } from '../../../core/actions/whileNodesRespond.ts'

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
-import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listContainers } from '../../../core/docker/api/containers.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'

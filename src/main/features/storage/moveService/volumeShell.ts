@@ -1,7 +1,7 @@
 // Runs scripts in a helper container that mounts a volume or a host path. The node needs nothing but Docker.
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { stallError, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { stallError, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'

@@ -19,7 +19,7 @@ import { readService, replicasOf, type RawService } from '../../../core/state/re
 import { constraintFor, locateData, nodeNames, readMountedTasks, toPlaceable } from '../../services/index.ts'
 import { conflictError } from '../moveService/planData.ts'
 import { constraintsWithoutPin, withConstraints } from '../temporaryConstraints.ts'
-import { canUnpin, findUnpinRisk } from '../../../../shared/swarm/unpin.ts'
+import { canUnpin, findUnpinRisk } from '../../../../shared/state/unpin.ts'
 
 export type PinAction = ActionOf<'service.pin' | 'service.unpin'>
 type PinRequest = PinAction['pins'][number]

@@ -1,6 +1,6 @@
 // Warns that a join would fail or cause harm, because the swarm has an outdated address of a manager.
 import type { SwarmDetails } from '../../../../shared/model/swarm/swarm.ts'
-import { explainLoopbackAddress } from '../../../../shared/swarm/loopbackAddress.ts'
+import { explainLoopbackAddress } from '../../../../shared/network/loopbackAddress.ts'
 import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 

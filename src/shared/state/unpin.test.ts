@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { sampleService } from '../../testing/shared/samples.ts'
 import type { Service } from '../model/swarm/service.ts'
-import { readExposureFacts } from '../state/serviceExposure.ts'
+import { readExposureFacts } from './serviceExposure.ts'
 import { canUnpin, findUnpinRisk } from './unpin.ts'
 
 const data = { written: ['files'], localVolumes: ['files'], hostPaths: [] }

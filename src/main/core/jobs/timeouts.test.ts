@@ -2,10 +2,10 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import { getDrainStatus } from './watchDrain.ts'
-import { getRemovalStatus } from './watchRemoval.ts'
-import type { PollStatus } from './progressPoller.ts'
-import { retryRequest, runToEnd, watch } from './steps.ts'
+import { getDrainStatus } from '../actions/watchDrain.ts'
+import { getRemovalStatus } from '../actions/watchRemoval.ts'
+import type { PollStatus } from '../actions/progressPoller.ts'
+import { retryRequest, runToEnd, watch } from '../actions/steps.ts'
 
 const MINUTE_MS = 60_000
 const signal = new AbortController().signal

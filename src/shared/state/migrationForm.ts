@@ -3,10 +3,10 @@ import type { ActionInput } from '../actions/index.ts'
 import type { ShareProfile } from '../model/data/networkShare.ts'
 import type { Volume } from '../model/data/volume.ts'
 import type { Service } from '../model/swarm/service.ts'
-import { canUnpin, findUnpinRisk } from '../swarm/unpin.ts'
-import { shareOf } from './shareLocation.ts'
-import { passwordPlaceholder, shareOptions } from './shareOptions.ts'
-import { normalizeFolderPath, withFolder } from './shareFolder.ts'
+import { canUnpin, findUnpinRisk } from './unpin.ts'
+import { shareOf } from '../storage/shareLocation.ts'
+import { passwordPlaceholder, shareOptions } from '../storage/shareOptions.ts'
+import { normalizeFolderPath, withFolder } from '../storage/shareFolder.ts'
 
 interface MigrationContext {
   readonly volume: Volume

@@ -1,5 +1,5 @@
 // A single-node swarm can advertise a loopback address on purpose, so this matters only when a node is added.
-import { isInRange } from '../network/addresses.ts'
+import { isInRange } from './addresses.ts'
 
 /**
  * Returns null if other servers can use the address. `--force-new-cluster` is no remedy, because the old address

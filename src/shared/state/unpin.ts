@@ -3,8 +3,8 @@ import { isDatabase, publishesDatabasePort } from '../databases/databasePorts.ts
 import type { SwarmNode } from '../model/swarm/node.ts'
 import { isRunOnce, localData, type Service } from '../model/swarm/service.ts'
 import { usesShareOn } from '../storage/fileServer.ts'
-import { meetsConstraints } from './constraintMatch.ts'
-import { namesNode, ownConstraints } from './dataPin.ts'
+import { meetsConstraints } from '../swarm/constraintMatch.ts'
+import { namesNode, ownConstraints } from '../swarm/dataPin.ts'
 
 /**
  * Whether the service is pinned although it has no local data, apart from logs and caches.
