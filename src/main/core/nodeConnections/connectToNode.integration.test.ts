@@ -32,7 +32,7 @@ it('reports a refused login instead of a missing key file that was tried after i
 it.each([
   [new AppError('docker.permission', 'No.', { details: { isSudoRefused: true } }), 1],
   [new AppError('nodeLink.otherMachine', 'No.'), 2],
-])('lets a parallel route look for Docker unless sudo has refused: %#', async (error, attempts) => {
+])('lets a parallel route look for Docker unless sudo has refused: %#', async (failure, attempts) => {
   const candidates = [22, 2222].map((port) => ({
     way: 'direct' as const,
     endpoint: endpoint.parse({ kind: 'ssh', host: 'node.invalid', user: 'ops', port }),
@@ -42,7 +42,7 @@ it.each([
   const engine = vi.fn(() => slow.promise)
   const deps = {
     open: (candidate: unknown) => {
-      if (candidate === candidates[1]) setImmediate(() => slow.reject(error))
+      if (candidate === candidates[1]) setImmediate(() => slow.reject(failure))
       return { ...fakeHost({ run: () => ({}) }), overSsh: true as const, engine }
     },
     release: async () => {},

@@ -15,7 +15,7 @@ const examples = [...manual.matchAll(/^\$ api '?([^\s']+)'?(?: -d '(.*)')?\n([^`
 
 /** IDs, times and wording may differ, and the log's length depends on timing. */
 const toShape = (json: string): unknown =>
-  JSON.parse(json, (key, value: unknown) => {
+  JSON.parse(json, (key, value: unknown): unknown => {
     if (key === 'log' && Array.isArray(value)) return value.slice(0, 1)
     return typeof value === 'string' && !['kind', 'state', 'overall'].includes(key) ? '' : value
   })

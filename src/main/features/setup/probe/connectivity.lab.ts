@@ -55,7 +55,8 @@ describe.skipIf(!canStartLab)('connectivity probes, on the lab', () => {
     const route = (verb: string) =>
       lab.exec('node2', 'ip', 'route', verb, 'unreachable', lab.address('node1'))
     await route('add')
-    const all = await probeAll(machines()).finally(() => route('del'))
+    const all = await probeAll(machines())
+    await route('del')
     const reasons = all
       .filter(({ from, to }) => from === 'node2' && to === 'node1')
       .map(({ reason }) => reason)
