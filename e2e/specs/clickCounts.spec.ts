@@ -116,7 +116,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   await task('add a node', 3, async (mouse) => {
     await mouse.click(sidebarLink('Nodes'))
     await mouse.click(button('Add a node…'))
-    await mouse.click(button(/^Over SSH/, dialog))
-    await expect(page).toHaveURL(/#\/setup\//)
+    await mouse.click(button(/^With a join command/, dialog))
+    await expect(dialog).toContainText('docker swarm join')
   })
 })
