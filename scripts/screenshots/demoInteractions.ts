@@ -32,6 +32,20 @@ export async function searchLog(page: Page): Promise<void> {
   await search.press('Enter')
 }
 
+export async function chooseTemplate(page: Page): Promise<void> {
+  await page.getByRole('main').getByText('Web and database').first().click()
+  await page.getByRole('combobox', { name: 'Storage node' }).waitFor()
+}
+
+export async function testShare(page: Page): Promise<void> {
+  await page.getByRole('link', { name: 'New NFS volume' }).first().click()
+  await page.getByRole('textbox', { name: 'Server' }).fill('nas.example.test')
+  await page.getByRole('textbox', { name: 'Export' }).fill('/srv/swarm')
+  await page.getByRole('textbox', { name: 'Volume name' }).fill('site')
+  await press('Test on every node')(page)
+  await page.getByText('The share works').first().waitFor({ timeout: 60_000 })
+}
+
 export async function fillForm(page: Page): Promise<void> {
   await page.getByLabel('Name', { exact: true }).fill('shop_banner')
   await page.getByLabel('Image', { exact: true }).fill('registry.example.com/shop/banner:1.2.0')
