@@ -1,3 +1,4 @@
+// Docker networks.
 import type { Core } from '../../core/core.ts'
 import { networksHandlers } from './handlers.ts'
 import { networkActions } from './actions.ts'
