@@ -15,7 +15,8 @@ test('every place shows the same number of problems, before and after muting', a
     const count = await rows.count()
     const text = count === 1 ? '1 problem' : `${count} problems`
     await expectSoon(demo.title).toHaveText(text)
-    await expectSoon(page.getByRole('link', { name: 'Overview', exact: true })).toHaveText(`Overview${count}`)
+    await expectSoon(bell).toHaveText('')
+    await demo.goTo('stacks')
     await expectSoon(bell).toHaveText(String(count))
     await bell.click()
     await expectSoon(demo.dialog.getByRole('listitem')).toHaveCount(count)

@@ -67,7 +67,7 @@ test('the demo shows the main jobs, and contacts nothing', async ({ desktop, swa
         .locator('[role=tab][data-href], nav a')
         .evaluateAll((all) => all.map((each) => each.getAttribute('data-href') ?? each.getAttribute('href')))
       for (const link of links) routes.add(/\/c\/[^/]+\/(.+)/.exec(link ?? '')?.[1] ?? route)
-      await expect(bell, route).toHaveText('1')
+      await expect(bell, route).toHaveAccessibleName('1 problem')
       expect.soft(await listContacts(), route).toEqual([])
     }
     expect(routes).toContain('stacks/shop/history')

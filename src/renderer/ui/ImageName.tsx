@@ -6,27 +6,30 @@ export interface ImageNameProps {
   readonly image: string
   /** The width of other content on the same line, such as a logo. */
   readonly reservedPx?: number
+  /** Omits the digest after a tag, because a truncated digest makes the tag look truncated. */
+  readonly isShort?: boolean
 }
 
 /** If the image reference does not fit, the digest is truncated first, then the registry. */
-export function ImageName({ image, reservedPx = 0 }: ImageNameProps) {
+export function ImageName({ image, reservedPx = 0, isShort = false }: ImageNameProps) {
   const parsed = imageParts(image)
+  const digest = isShort && parsed.tag !== '' ? '' : parsed.digest
   // The container's ellipsis replaces the digest, and needs space too.
-  const ellipsis = parsed.digest === '' ? 0 : 2
+  const ellipsis = digest === '' ? 0 : 2
   const rest = [parsed.name, parsed.tag].filter((each) => each !== '').join(':').length
   return (
     <span className={classes.image} title={image}>
       {parsed.registry !== '' && (
         <span
           className={classes.registry}
-          style={{ maxWidth: `max(3ch, calc(100% - ${rest + ellipsis}ch - ${reservedPx}px))` }}
+          style={{ maxWidth: `max(3ch, calc(100% - ${rest + ellipsis}ch - ${reservedPx + 1}px))` }}
         >
           {parsed.registry}
         </span>
       )}
       <span className={classes.name}>{parsed.name}</span>
       {parsed.tag !== '' && <span className={classes.tag}>:{parsed.tag}</span>}
-      {parsed.digest !== '' && <span className={classes.faint}>@{parsed.digest}</span>}
+      {digest !== '' && <span className={classes.faint}>@{digest}</span>}
     </span>
   )
 }

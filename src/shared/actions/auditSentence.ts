@@ -113,6 +113,9 @@ export interface AuditSentence {
   readonly detail: string
 }
 
+/** Results that only repeat the sentence. */
+const REDUNDANT_DETAIL = /^(?:(?:Autolock|Shared stack history) is (?:on|off)|The unlock key was rotated)$/
+
 export function toAuditSentence(entry: Entry): AuditSentence {
   const { what, text, outcome } = entry
   const { target, detail } = withBackupResult(entry)
@@ -127,7 +130,10 @@ export function toAuditSentence(entry: Entry): AuditSentence {
     ? rewritten.replaceAll(/^\w+|(?<=^[^/“]* and )(delete|deploy|force|keep|push|tested)(?= )/g, conjugate)
     : `${conjugate('run')} “${text}” on ${TARGET}`
   const [before = '', ...after] = capitalize(`${prefix}${clause}${suffix}`).split(TARGET)
-  return { parts: [before, after.length === 0 ? '' : target, after.join('')], detail }
+  return {
+    parts: [before, after.length === 0 ? '' : target, after.join('')],
+    detail: REDUNDANT_DETAIL.test(detail) ? '' : detail,
+  }
 }
 
 /** A backup's target is only the request, such as `all data`. Its result names the data that was saved. */

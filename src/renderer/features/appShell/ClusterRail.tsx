@@ -74,7 +74,7 @@ function Badge({ saved, initials, isCurrent }: BadgeProps) {
             name={connection.name}
             initials={initials}
             status={status}
-            count={getProblemCount(glance)}
+            count={isCurrent ? 0 : getProblemCount(glance)}
             selected={isCurrent}
           />
         </Link>

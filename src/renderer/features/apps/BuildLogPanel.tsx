@@ -96,7 +96,7 @@ export function BuildLogPanel({ name, app, isHealthy = false }: BuildPanelProps)
   return (
     <Panel
       title={`Build of ${build.commit.slice(0, 7)}`}
-      count={[build.subject, build.node === '' ? '' : `on ${build.node}`].filter(Boolean).join(', ')}
+      count={[build.node === '' ? '' : `on ${build.node}`, build.subject].filter(Boolean).join(' · ')}
       action={
         <>
           <StatusLabel status={status}>

@@ -391,7 +391,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       )}
       {placement.field}
       {trigger !== 'load' && steps.every(isValidStep) && (
-        <CommandLine commands={actions.flatMap(commandLine)} folded />
+        <CommandLine commands={actions.flatMap(commandLine)} />
       )}
       {otherError !== null && <ErrorNotice error={otherError} />}
       <div className={`${dialog.foot} ${classes.footer}`}>

@@ -73,7 +73,9 @@ export const backupColumns = ({
     id: 'kind',
     label: 'Kind',
     width: 110,
-    characters: (data) => formatDataKind(data).length + 2,
+    hideable: false,
+    // The node's name tells rows apart, but a share's long address would push other columns out.
+    characters: (data) => (typeof data.share === 'string' ? 0 : formatDataKind(data).length + 1),
     sortBy: formatDataKind,
     text: formatDataKind,
     cell: (data) => {

@@ -10,9 +10,9 @@ import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 
 const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
-  none: { status: 'bad', word: 'No backup' },
   untrusted: { status: 'bad', word: 'Test failed' },
   damaged: { status: 'bad', word: 'Damaged' },
+  none: { status: 'warn', word: 'No backup' },
   undersized: { status: 'warn', word: 'Size dropped' },
   unreached: { status: 'warn', word: 'Unreachable' },
   outOfDate: { status: 'warn', word: 'Out of date' },
@@ -22,13 +22,15 @@ const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   unused: { status: 'idle', word: 'Not in use' },
 }
 const OTHER_SWARM: LabeledStatus = { status: 'idle', word: 'Other swarm' }
+const SCHEDULED: LabeledStatus = { status: 'idle', word: 'Scheduled' }
 export const getDataStatus = ({
   state,
   cluster,
-}: Pick<DataWithBackups, 'state' | 'cluster'>): LabeledStatus =>
-  cluster === null ? states[state] : OTHER_SWARM
+  isScheduled,
+}: Pick<DataWithBackups, 'state' | 'cluster' | 'isScheduled'>): LabeledStatus =>
+  cluster !== null ? OTHER_SWARM : isScheduled === true ? SCHEDULED : states[state]
 /** The status labels in sort order, most urgent first. */
-export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)
+export const stateOrder = [...Object.values(states), SCHEDULED, OTHER_SWARM].map(({ word }) => word)
 
 /** Returns null for an untested backup with no known problems. */
 export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {

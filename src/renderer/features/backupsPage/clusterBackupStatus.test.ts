@@ -73,6 +73,15 @@ test('reports the unsaved folder of a container, but not before other problems',
   })
 })
 
+test('only a failure is red, and new data that a rule covers is not a warning', () => {
+  const data = [backedUp(day(1)), dataWithBackups({ name: 'media', isScheduled: true })]
+  expect(statusOf(data)).toMatchObject({ status: 'idle', text: 'First backup scheduled: media' })
+  data.push(dataWithBackups({ name: 'wiki' }))
+  expect(statusOf(data)).toMatchObject({ status: 'warn', text: 'No backup: wiki' })
+  data.push({ ...backedUp(day(1)), state: 'damaged' })
+  expect(statusOf(data)).toMatchObject({ status: 'bad' })
+})
+
 test('reports damaged older backups', () => {
   const copies = [...backedUp(day(2)).copies, ...backedUp(day(1), { fileProblem: 'missing' }).copies]
   expect(statusOf([{ ...backedUp(day(2)), copies }])).toMatchObject({

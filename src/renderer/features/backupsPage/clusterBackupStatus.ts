@@ -15,7 +15,7 @@ import { getDefinitionStatus } from '../backups/clusterRebuild/selectClusterDefi
 
 interface Problem {
   readonly kind: 'problem'
-  readonly status: 'bad' | 'warn'
+  readonly status: 'bad' | 'warn' | 'idle'
   readonly text: string
   readonly detail: string
 }
@@ -64,8 +64,11 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
   ]
   const destinations = [...new Set(newest.map(({ destination }) => destination))].sort()
   const isStarted = newest.length > 0
-  // A container's folder can stay without a backup for long, and must not hide other problems.
-  const covered = data.filter(({ containers, state }) => containers === undefined || state !== 'none')
+  // A container's folder can stay without a backup for long. Like new data, it must not hide other problems.
+  const covered = data.filter(
+    ({ containers, state, isScheduled }) =>
+      isScheduled !== true && (containers === undefined || state !== 'none'),
+  )
   const problem =
     findDestinationProblem(input.overview.destinations, [
       ...destinations,
@@ -162,6 +165,8 @@ function findDataProblem(data: readonly DataWithBackups[]): Problem | undefined 
   if (affected[0] === undefined) return undefined
   const { status, word } = getDataStatus(affected[0])
   const names = formatList([...new Set(affected.map(({ name }) => name))], 3)
+  if (affected[0].isScheduled === true)
+    return { kind: 'problem', status: 'idle', text: `First backup scheduled: ${names}`, detail: '' }
   return { kind: 'problem', status: status === 'bad' ? 'bad' : 'warn', text: `${word}: ${names}`, detail: '' }
 }
 

@@ -108,7 +108,6 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
           : 'No running task needs these items. Removed images will be pulled again when needed.'
       }
       commands={isScheduled ? commandLine(createAction('')) : commands}
-      foldCommands
       consequences={[
         { tone: 'ok', text: 'Each node is checked again just before it is cleaned.', detail: '' },
       ]}

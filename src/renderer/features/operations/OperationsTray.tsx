@@ -4,7 +4,6 @@
 import { ActionIcon, Anchor, Button, Tooltip } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { IconChevronDown, IconChevronUp, IconX } from '@tabler/icons-react'
-import { Link } from 'react-router'
 import { wasInterrupted, type Operation } from '../../../shared/state/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections, useOperations } from '../../api/clusterHooks.ts'
@@ -24,9 +23,6 @@ import {
   getElapsedSeconds,
 } from './operationStatus.ts'
 import classes from './Operations.module.css'
-import { getClusterStatus, getProblemCount } from '../../../shared/state/connectionStatus.ts'
-import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
-import { address } from '../../api/pageUrls.ts'
 
 export interface OperationsTrayProps {
   /** The open cluster, or null on a page that belongs to no cluster. */
@@ -43,20 +39,16 @@ export function OperationsTray({ connectionId }: OperationsTrayProps) {
   )
   const getOtherCluster = (each: Operation): string | undefined =>
     each.connectionId === connectionId ? undefined : connections.get(each.connectionId)?.name
-  const summary = list?.find(({ connection }) => connection.id === connectionId)?.glance
   // The tray rerenders every second, so do not mount it if there are no operations.
-  return operations.length === 0 ? null : (
-    <Tray summary={summary} operations={operations} getOtherCluster={getOtherCluster} />
-  )
+  return operations.length === 0 ? null : <Tray operations={operations} getOtherCluster={getOtherCluster} />
 }
 
 interface TrayProps {
-  readonly summary: ConnectionSummary | undefined
   readonly operations: readonly Operation[]
   readonly getOtherCluster: (operation: Operation) => string | undefined
 }
 
-function Tray({ summary, operations, getOtherCluster }: TrayProps) {
+function Tray({ operations, getOtherCluster }: TrayProps) {
   const [isOpen, { toggle, open, close }] = useDisclosure(false)
   const now = useNow()
   const trayOperations = selectTrayOperations(operations, now)
@@ -79,12 +71,6 @@ function Tray({ summary, operations, getOtherCluster }: TrayProps) {
             ))}
           </ul>
         </div>
-        {summary !== undefined && getProblemCount(summary) > 0 && (
-          <Link className={classes.unresolved} to={address.overview(summary.connectionId)}>
-            <StatusGlyph status={getClusterStatus(summary).status} />
-            {getClusterStatus(summary).word}
-          </Link>
-        )}
         {finishedCount > 0 && <span className={classes.faint}>{finishedCount} finished</span>}
         <Tooltip label={isOpen ? 'Collapse' : 'All operations'}>
           <ActionIcon

@@ -7,8 +7,8 @@ import { formatProblemCount } from '../../../shared/state/problem.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { CountBadge } from '../../ui/status/CountBadge.tsx'
 import { toListRow } from './listRows.ts'
-import { ProblemCount } from './ProblemCount.tsx'
 import { useProblems } from './useProblems.ts'
 import classes from './Problems.module.css'
 import { ProblemList } from './ProblemList.tsx'
@@ -40,7 +40,10 @@ export function ProblemsBell() {
           onClick={() => setOpenedAt(isOpen ? null : location)}
         >
           <IconBell size={16} stroke={1.6} aria-hidden />
-          <ProblemCount isOnCorner />
+          {/* Overview has the count in its heading. */}
+          {location.pathname !== address.overview(connectionId) && (
+            <CountBadge count={count} isCritical={rows[0]?.severity === 'critical'} />
+          )}
         </ActionIcon>
       </Popover.Target>
       <Popover.Dropdown className={classes.dropdown}>

@@ -118,7 +118,7 @@ export function serviceColumns(
       characters: (service) => imageLength(service.image),
       sortBy: (service) => service.image,
       text: (service) => service.image,
-      cell: (service) => <ImageName image={service.image} />,
+      cell: (service) => <ImageName image={service.image} isShort />,
     },
     {
       id: 'mode',

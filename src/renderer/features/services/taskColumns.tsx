@@ -108,6 +108,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       id: 'task',
       label: 'Task',
       width: 150,
+      hideable: false,
       characters: (task) => task.name.length,
       sortBy: (task) => task.name,
       cell: (task) => (

@@ -45,7 +45,7 @@ export function HexBadge({
           {initials}
         </text>
       </svg>
-      <CountBadge count={count} isCritical={status === 'bad'} isOnCorner />
+      <CountBadge count={count} isCritical={status === 'bad'} />
       {status !== null && count === 0 && (
         <span className={classes.status}>
           <StatusGlyph status={status} size={12} />

@@ -36,8 +36,6 @@ export interface ConfirmFormProps {
   /** The changed settings with their old and new values. */
   readonly changed?: readonly PlanField[]
   readonly commands?: readonly string[]
-  /** If the commands take more than two lines, shows only the first line and a count of the others. */
-  readonly foldCommands?: boolean
   /** The name that the user must type to enable the confirm button. */
   readonly typedName?: string | null
   /** A short status in the footer. */
@@ -87,7 +85,6 @@ export function ConfirmForm({
   consequences = [],
   changed = [],
   commands = [],
-  foldCommands = false,
   typedName = null,
   note = null,
   confirm,
@@ -187,7 +184,7 @@ export function ConfirmForm({
         <Details forceOpen={showDetails}>
           {details}
           <ConsequenceList label="Effects" items={notes} />
-          <CommandLine commands={commands} folded={foldCommands} />
+          <CommandLine commands={commands} />
         </Details>
       )}
       <div className={classes.foot} ref={footer}>

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { columnWidths, gridTracks, getPreferredWidths } from './columnWidths.ts'
+import { columnWidths, gridTracks, getPreferredWidths, tableLayout } from './columnWidths.ts'
 
 const name = { width: 100, characters: (text: string) => text.length }
 const mode = { width: 50 }
@@ -23,4 +23,14 @@ it('puts the empty filler column last, or just before the menu column', () => {
   const layout = { shown: [], widths: [200, 60], left: 300 }
   expect(gridTracks(layout, 38, false)).toBe('38px minmax(0px, 1fr) 68px 300px')
   expect(gridTracks(layout, null, true)).toBe('minmax(8px, 1fr) 300px 68px')
+})
+
+it('hides an optional column for a long name, but does not overflow the table', () => {
+  const common = { label: '', cell: () => null }
+  const columns = [
+    { ...common, ...name, id: 'name', hideable: false },
+    { ...common, ...mode, id: 'mode', priority: 1 },
+  ]
+  expect(tableLayout(columns, [200, 50], 200).widths).toEqual([200])
+  expect(tableLayout(columns, [200, 50], 160).widths).toEqual([160])
 })

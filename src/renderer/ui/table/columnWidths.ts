@@ -12,7 +12,7 @@ const MAX_WIDTH_PX = 480
 /** Extra padding on the outer side of the first and last column. */
 export const OUTER_PADDING_PX = 8
 /** A name column can grow to this width even if other columns must be hidden to make space. */
-const NAME_PRIORITY_WIDTH_PX = 240
+const NAME_PRIORITY_WIDTH_PX = 272
 /** The maximum extra width that a column gets beyond its preferred width. */
 const MAX_EXTRA_WIDTH_PX = 24
 
@@ -91,7 +91,10 @@ export function tableLayout<Row>(
       : column,
   )
   const fitting = findColumnsThatFit(adjustedColumns, available)
-  const shown = applyWideVariants(adjustedColumns, available).filter(({ id }) => fitting.has(id))
+  // Truncate the names rather than scroll sideways.
+  const requiredWidth = adjustedColumns.reduce((sum, { id, width }) => sum + (fitting.has(id) ? width : 0), 0)
+  const sized = available > 0 && requiredWidth > available ? columns : adjustedColumns
+  const shown = applyWideVariants(sized, available).filter(({ id }) => fitting.has(id))
   const targetWidths = shown.map(({ id, width }) => Math.max(width, requested.get(id) ?? 0))
   return {
     shown,

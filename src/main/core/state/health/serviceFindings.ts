@@ -79,7 +79,10 @@ function checkService(service: Service): Finding[] {
     because = common.because,
   ) => [finding({ ...common, severity, kind, text, because })]
   // Remove a prefix such as "Crash looping: " from the cause, because the finding's text already says that.
-  const cause = common.because?.replace(/^(?:Crash looping|The \w+ is paused)(?:: |$)/, '') || null
+  const cause =
+    common.because
+      ?.replace(/^(?:Crash looping|The \w+ is paused)(?:: |$)/, '')
+      .replace(/^at least/, 'At least') || null
   if (health === 'crashLooping') return report('critical', 'crashLooping', `${name} is crash looping`, cause)
   if (serviceSeverity(service) === 'critical')
     return report('critical', 'serviceDown', `${name} is running 0 of ${replicas}`)

@@ -57,7 +57,7 @@ export interface BackupRule {
 }
 
 type Cluster = SwarmObjects & Pick<ClusterState, 'dataFacts'>
-type Status = Pick<DataWithBackups, 'state' | 'why' | 'isUnscheduled'>
+type Status = Pick<DataWithBackups, 'state' | 'why' | 'isUnscheduled' | 'isScheduled'>
 
 /**
  * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
@@ -334,7 +334,11 @@ function computeStatus(
     if (failed !== undefined) return { state: 'none', why: `“${failed.name}” failed: ${failed.failed}` }
     const [rule] = rules
     if (rule !== undefined)
-      return { state: 'none', why: `The rule “${rule.name}” will back up this data on its next run.` }
+      return {
+        state: 'none',
+        why: `The rule “${rule.name}” will back up this data on its next run.`,
+        ...(rules.some(({ due }) => due.length > 0) && { isScheduled: true }),
+      }
     if (containers !== undefined)
       return {
         state: 'none',

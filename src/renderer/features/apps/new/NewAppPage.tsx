@@ -239,7 +239,7 @@ export function NewAppPage() {
                 )}
               </p>
             ) : (
-              preview !== null && <CommandLine commands={preview.commands} folded />
+              preview !== null && <CommandLine commands={preview.commands} />
             )}
           </div>
           <Button

@@ -61,7 +61,7 @@ export function JoinCommand({ connectionId, role, masked: maskedToken, joinAddre
   const toggleLabel = revealedCommand === null ? 'Show the token' : 'Hide the token'
   return (
     <div className={classes.joinLine} role="group" aria-label="Join command">
-      <pre tabIndex={0} className={classes.joinText} data-whole={revealedCommand !== null || undefined}>
+      <pre className={classes.joinText}>
         {revealedCommand ?? <MaskedCommand masked={maskedToken} joinAddress={joinAddress} />}
       </pre>
       <DisabledReason reason={blocked}>
