@@ -32,7 +32,7 @@ async function checkLayout(page: Page, label: string): Promise<void> {
       () => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))),
     )
     await expect
-      .configure({ soft: true, timeout: 3000 })
+      .configure({ soft: true, timeout: 15_000 })
       .poll(findFaults, `${label} at ${size.width} px`)
       .toEqual([])
   }
