@@ -44,6 +44,7 @@ async function start() {
     read,
     poller,
     poll,
+    getService: (id: string) => snapshot.state.services.get(id),
     create: async (Name: string, Mode: object = { Replicated: { Replicas: 1 } }) => {
       const Labels = { 'com.docker.stack.namespace': Name }
       await docker.createService({
@@ -123,6 +124,19 @@ it('drops a service whose removal was missed, although the list is the same as b
   await swarm.remove(id)
   await swarm.poll(0)
   await swarm.expectComplete()
+})
+
+it('does not combine an old spec with the tasks of a newer one', async () => {
+  const swarm = await start()
+  const id = await swarm.create('web')
+  await swarm.settle()
+  await swarm.poll(0)
+  await swarm.poll()
+  await swarm.update(id, 0, 0)
+  const polling = swarm.poll()
+  swarm.poller.requestService(id)
+  await polling
+  expect(swarm.getService(id)?.desired).toBe(0)
 })
 
 it('loads the stopped tasks of only one stack for a command', async () => {

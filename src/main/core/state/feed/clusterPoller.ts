@@ -235,6 +235,10 @@ export class ClusterPoller {
           signal,
         )
       : selectChangedTasks(rawTasks, current(), due))
+    // If a service was scaled down during this poll, its old spec would make the removed tasks look missing.
+    const lateIds = [...this.#outdatedIds].filter((id) => tasks.has(id))
+    const late = await this.#fetchServicesById(lateIds, signal)
+    if (late !== null) apply(this.#applyServices(current(), late, Date.now()))
     await this.#applyTasks(current, apply, tasks)
     if (readAll) this.#allReadAt = startedAt
     this.#hasPolled = true
