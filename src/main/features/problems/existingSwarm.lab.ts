@@ -101,7 +101,8 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
         // Shepherd sets every service's image again, and then removes stopped containers.
         for (const line of (await swarm.docker(`service ls --format '{{.Image}} {{.Name}}'`)).split('\n'))
           await update(`--image ${line}`)
-        // Pruning the container of a waiting timer makes its next run fail, which is a real problem.
+        // Pruning the container of a new task or a waiting timer makes it fail, which is a real problem.
+        await swarm.waitForTasks()
         await swarm.onEachNode('docker container prune -f --filter label!=com.docker.stack.namespace=work')
         // swarm-cronjob scales a job with several replicas to 0 first.
         await update('--force --replicas 0 ops_cron')

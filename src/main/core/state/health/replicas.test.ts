@@ -54,6 +54,12 @@ describe('a stop-first update', () => {
     expect([85, 130].map((at) => rate(slow, [held(0), stopping], at))).toEqual([null, 'critical'])
   })
 
+  it('waits for a slow pull, but not for the retry of a failed one', () => {
+    expect(rate(updating, [task('preparing', 0), stopped], 60)).toBeNull()
+    expect(rate(updating, [task('preparing', 20), task('rejected', 0, 20), stopped], 60)).toBe('critical')
+    expect(rate(updating, [task('preparing', 50), task('rejected', 0, 50), stopped], 60)).toBe('critical')
+  })
+
   it('is quiet while the new task waits for the old task’s port', () => {
     const pending = task('pending', 0, 0, { nodeId: null, error: 'no suitable node' })
     const slow = { ...updating, stopGraceMs: 120_000 }

@@ -88,7 +88,8 @@ function isOverdue(service: ReplicaRules, newest: Task, tasks: readonly Task[], 
     now - (first === undefined ? Date.parse(newest.since) : getEarliestStart(service, first, tasks[lastGood]))
   if (newest.phase === 'pending' && newest.error !== null) return waitedMs > PLACEMENT_GRACE_MS
   if (attempts.filter(hasExited).length >= MAX_START_FAILURES) return true
-  if (newest.state === 'preparing') return waitedMs > PULL_GRACE_MS
+  if (newest.state === 'preparing' && !attempts.some(({ state }) => state === 'rejected'))
+    return waitedMs > PULL_GRACE_MS
   if (first !== newest || newest.phase !== 'starting')
     return waitedMs > START_GRACE_MS + (isDelayed ? 0 : service.healthCheckMs)
   // The first attempt has a grace period for each state, so that a slow pull does not use up the time to start.
@@ -118,4 +119,6 @@ const wasStopped = ({ phase }: Task): boolean => phase === 'ended' || phase === 
 export const hasExited = ({ phase }: Task): boolean => phase === 'failed' || phase === 'complete'
 
 const ranPastStartup = (task: Task): boolean =>
-  hasExited(task) && Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS
+  hasExited(task) &&
+  task.state !== 'rejected' &&
+  Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS
