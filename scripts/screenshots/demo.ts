@@ -100,7 +100,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'free-space', path: 'images', act: press('Free space…'), narrow: true },
   { name: 'create-network', path: 'networks', act: press('New network') },
   { name: 'activity', path: 'activity' },
-  { name: 'alerts', path: 'automation/alerts' },
+  { name: 'alerts', path: 'automation/alerts', act: press('Show rules') },
   { name: 'cluster', path: 'cluster', narrow: true },
   { name: 'join-tokens', path: 'nodes', act: press('Join tokens…') },
   { name: 'add-node', path: 'nodes', act: press('Add a node') },
@@ -160,15 +160,11 @@ async function reset(page: Page, path: string): Promise<void> {
   await waitForRender(page)
 }
 
-/** Runs a few actions, so that the Activity page and the operations tray are not empty. */
+/** Scales a service, so that the Activity page and the operations tray are not empty. */
 async function seedActivity(screen: Screen): Promise<void> {
   const dialog = new ActionDialog(screen.page)
   await screen.goTo('services/shop_web')
   await screen.button('Scale…').click()
   await dialog.field('Replicas').fill('8')
   await dialog.confirm('Scale shop_web to 8')
-  await screen.goTo('services/monitoring_grafana')
-  await screen.button('Change image…').click()
-  await dialog.field('Image').fill('grafana/grafana:11.4.0')
-  await dialog.confirm('Update monitoring_grafana')
 }
