@@ -97,4 +97,4 @@ export type Scenario = keyof typeof SCENARIOS
 type Unlisted = Exclude<ActionKind, (typeof SCENARIOS)[Scenario][number] | Exceptions[keyof Exceptions]>
 
 export const listKindsOf = (scenario: Scenario): readonly ActionKind[] =>
-  (SCENARIOS satisfies Record<Unlisted | 'services', unknown>)[scenario]
+  (SCENARIOS satisfies [Unlisted] extends [never] ? object : Unlisted)[scenario]

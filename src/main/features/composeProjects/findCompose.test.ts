@@ -114,7 +114,10 @@ describe('listing projects', () => {
       Status: 'Up 1 second (health: starting)',
       Created: 1767225600,
       Labels: Object.fromEntries(
-        Object.entries(labels).map(([key, value]) => [`com.docker.compose.${key}`, value]),
+        Object.entries({ oneoff: 'False', ...labels }).map(([key, value]) => [
+          `com.docker.compose.${key}`,
+          value,
+        ]),
       ),
       ...overrides,
     })
