@@ -18,8 +18,8 @@ import { StackScreen } from '../pages/stackScreen.ts'
 const NODES = ['node1', 'node2', 'node3']
 /** Alert rules are evaluated every 5 seconds. */
 const ALERT_DELAY_MS = 15_000
-/** The footer and the cards do not name the problem. The spec ends by checking its row on Overview. */
-const NO_IPVS_PATTERN = /ip_vs|^(1 )?problem$/i
+/** The footer, the cards and the connection's icon omit the cause. The spec checks the row on Overview. */
+const NO_IPVS_PATTERN = /ip_vs|: 1 problem: published ports of shop_web|^(1 )?problem$/i
 const SLOW = { timeout: 300_000 }
 const REGISTRY = 'registry.lab:5000'
 
