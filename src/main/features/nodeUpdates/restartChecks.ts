@@ -40,11 +40,14 @@ const hasStaleError = ({ state, error, nodeId }: SwarmMembership): boolean =>
 /**
  * Waits for the node to rejoin the swarm. Queries the node itself first, because the managers keep reporting
  * a restarted node as ready until its heartbeat expires.
+ * @param repairs whether to restart Docker again if the unlock left the manager unable to run tasks
  */
 export async function* rejoin(
-  { node, tools, cluster, signal }: NodeContext,
+  context: NodeContext,
   key: string,
+  { repairs = false } = {},
 ): Work<{ readonly needsDockerRestart: boolean }> {
+  const { node, tools, cluster, signal } = context
   if (isSimulated(node)) return { needsDockerRestart: false }
   const membership = yield* waitForMembership(
     (each) =>
@@ -57,20 +60,17 @@ export async function* rejoin(
       timeoutMs: REJOIN_TIMEOUT_MS,
     },
   )
+  if (repairs && key !== '') yield* repairManager(context)
   yield* poll(node.hostname, REJOIN_TIMEOUT_MS, signal, async (each) => {
     const current = await getNode(await cluster.engine(each), node.id, each)
     const isReady = current.manager === null ? current.state === 'ready' : isAvailableManager(current)
-    return isReady ? null : 'the swarm does not report the node as ready'
+    return isReady ? null : 'the swarm does not report the node as ready. If this lasts, restart Docker there'
   })
   return { needsDockerRestart: hasStaleError(membership) }
 }
 
-/**
- * Repairs the node's overlay networks if needed. Unlocking a manager can break them until Docker restarts.
- */
-export async function* repairOverlays(context: NodeContext): Work {
+async function* repairManager(context: NodeContext): Work {
   const { node, tools, cluster, signal } = context
-  if (isSimulated(node)) return
   const host = (each: AbortSignal) => tools.nodeHost(node.id, each)
   const machine = yield* inspectWithRetry(
     async (each) => (await host(each)).engine(each),

@@ -19,7 +19,7 @@ import {
   setAvailability,
   type Workload,
 } from './maintenance.ts'
-import { recordBrokenRoutes, rejoin, repairOverlays, verifyNetwork, waitForQuorum } from './restartChecks.ts'
+import { recordBrokenRoutes, rejoin, verifyNetwork, waitForQuorum } from './restartChecks.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
 import { predictEncryptionConflict } from './encryptionConflict.ts'
 import { selectPackages } from './packageScripts.ts'
@@ -191,7 +191,7 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
   }
   setState(`its packages are upgraded, but it has not been rebooted${lockWarning}`)
   // Installing a package may have restarted Docker, so wait for the node to rejoin the swarm.
-  let membership = yield* rejoin(context, key)
+  let membership = yield* rejoin(context, key, { repairs: true })
   let after = yield* inspect(context)
   if (after.incomplete) {
     // Another installer, such as unattended-upgrades, may still be running. Wait for it before rebooting,
@@ -209,10 +209,9 @@ async function* upgrade(context: NodeContext, setState: (state: string) => void)
     setState(`it has not rejoined the swarm since its reboot was requested${lockWarning}`)
     yield logProgress(`Rebooting ${node.hostname}`)
     yield* server.reboot(signal)
-    membership = yield* rejoin(context, key)
+    membership = yield* rejoin(context, key, { repairs: true })
   }
   setState('it is upgraded, but has not passed the network test')
-  if (key !== '') yield* repairOverlays(context)
   yield* verifyNetwork(context)
   if (membership.needsDockerRestart)
     run.notes.push(`Restart Docker on ${node.hostname} to clear its swarm state “error”`)
@@ -237,7 +236,7 @@ async function* checkFailedInstall(
     const after = yield* inspect(context)
     if (after.incomplete || !isDeepStrictEqual(after.packages, before.packages)) return
     // A package's script may have stopped Docker before dpkg rolled the package back.
-    yield* key === '' ? rejoin(context, key) : repairOverlays(context)
+    yield* rejoin(context, key, { repairs: true })
     yield* verifyNetwork(context)
     context.run.restoresOnFailure = true
   } catch (error) {

@@ -31,10 +31,15 @@ beforeEach(async () => {
 })
 afterEach(() => fake.close())
 
+function setState(state: string): void {
+  for (const node of fake.nodes.values()) node.Status.State = state
+}
+
 async function runStep(mayStop: boolean): Promise<Outcome> {
   const onStart = (): void => {
     starts += 1
-    fake.overlays = starts === 2
+    fake.overlays ||= starts === 2
+    setState('ready')
   }
   const run = (script: string) => ({ stdout: fakeRestartOutput(script, onStart) })
   const host = fakeHost({ engine: fake.engine, run })
@@ -64,5 +69,20 @@ it('explains the fix instead of restarting if the swarm needs the manager', asyn
     detail: 'node1 is unlocked, but cannot create overlay networks',
     error: { hint: expect.stringContaining('Restart Docker') },
   })
+  expect(starts).toBe(0)
+})
+
+it('restarts Docker on a manager that stays down', async () => {
+  fake.overlays = true
+  setState('down')
+  expect(await runStep(true)).toMatchObject({ state: 'done' })
+  expect(starts).toBe(1)
+})
+
+it('waits for a manager that is only slow to register', async () => {
+  fake.overlays = true
+  setState('down')
+  setTimeout(() => setState('ready'), 8000)
+  expect(await runStep(true)).toMatchObject({ state: 'done' })
   expect(starts).toBe(0)
 })

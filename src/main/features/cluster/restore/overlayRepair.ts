@@ -1,8 +1,9 @@
-// Because of a Docker bug, unlocking a manager can break its overlay networking. This step restarts Docker,
-// up to `MAX_DOCKER_RESTARTS` times, until overlay networking works.
+// Because of Docker bugs, an unlocked manager can lack overlay networking, or stay listed as down. This step
+// restarts Docker, up to `MAX_DOCKER_RESTARTS` times, until the manager can run tasks.
 import { AppError } from '../../../../shared/errors.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Host } from '../../../core/hosts/host.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
 import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
 import type { RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
 import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
@@ -11,10 +12,12 @@ import { lacksOverlays, MAX_DOCKER_RESTARTS, overlaysHint } from '../../../core/
 import { readUnlockKey } from '../keys/unlockKey.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { StepProgress, Step } from '../../../core/actions/steps.ts'
-import { createRejoinCheck, waitForMembership } from '../engine/restartChecks.ts'
+import { createRejoinCheck, waitForMembership, isActiveManager } from '../engine/restartChecks.ts'
 import { restart } from '../engine/restartEngine.ts'
 import { createRestartPins } from '../engine/restartPins.ts'
 import type { PinJournal } from '../../../core/actions/actionTools.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { getNode } from '../../../core/state/read/nodes.ts'
 
 interface OverlayRepairOptions {
   readonly name: string
@@ -31,6 +34,28 @@ interface OverlayRepairOptions {
 
 const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
+/** A node that cannot reach the leader tries again after at most eight seconds. */
+const READY_TIMEOUT_MS = 20_000
+
+/** Describes why an unlocked manager needs another restart. Returns null if it needs none. */
+export async function findUnlockFault(engine: Engine, signal: AbortSignal): Promise<string | null> {
+  if (await lacksOverlays(engine, signal)) return 'cannot create overlay networks'
+  // If a node's old heartbeat expires while it registers again, it stays down until its next registration.
+  const staysDown = await waitUntil({
+    read: async () => {
+      const membership = await readMembership(engine, signal)
+      if (!isActiveManager(membership) || membership.nodeId === null) return false
+      // The request fails during a leader election, after which every node registers again.
+      const node = await getNode(engine, membership.nodeId, signal).catch(() => null)
+      return node?.state === 'down'
+    },
+    isDone: (isDown) => !isDown,
+    intervalMs: 1000,
+    timeoutMs: READY_TIMEOUT_MS,
+    signal,
+  })
+  return staysDown ? 'is still listed as down' : null
+}
 
 /**
  * Creates the repair step. The returned `pendingMessage` function returns a warning if Docker may still be
@@ -51,15 +76,12 @@ export function createOverlayRepair({ name, host, journal, stopped, mayStop }: O
       const machine = stopped()
       if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
       for (let restartCount = 0; ; restartCount += 1) {
-        const areOverlaysBroken = yield* retryTransient(
-          async (each) => lacksOverlays(await engine(each), each),
-          {
-            signal,
-            limitMs: REJOIN_TIMEOUT_MS,
-          },
-        )
-        if (!areOverlaysBroken) return { state: 'done', detail: 'Working' }
-        const problem = `${name} is unlocked, but cannot create overlay networks`
+        const fault = yield* retryTransient(async (each) => findUnlockFault(await engine(each), each), {
+          signal,
+          limitMs: REJOIN_TIMEOUT_MS,
+        })
+        if (fault === null) return { state: 'done', detail: 'Working' }
+        const problem = `${name} is unlocked, but ${fault}`
         if (restartCount === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
           const error = new AppError('engine.failed', `${problem}.`, { hint: overlaysHint })
           return { state: 'failed', detail: problem, error }

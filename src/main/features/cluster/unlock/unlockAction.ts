@@ -6,13 +6,13 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import { runSteps, type Outcome, type Step, type StepProgress } from '../../../core/actions/steps.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import { lacksOverlays, overlaysHint } from '../../../core/state/overlayCheck.ts'
+import { overlaysHint } from '../../../core/state/overlayCheck.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { inspectWithRetry, stopOnAbort } from '../engine/restartChecks.ts'
 import { tryKeys } from '../keys/sendKey.ts'
 import { inferStateFromError } from '../recovery/diagnoseQuorum.ts'
-import { createOverlayRepair } from '../restore/overlayRepair.ts'
+import { createOverlayRepair, findUnlockFault } from '../restore/overlayRepair.ts'
 import { sendKeyIfLocked, waitForLeader, type ReachedManager } from './unlockManager.ts'
 import { planUnlock, type UnlockAction, type UnlockPlan } from './unlockPlan.ts'
 import type { PinJournal } from '../../../core/actions/actionTools.ts'
@@ -95,10 +95,8 @@ function followConnected(
     yield { detail: WAITING_DETAIL }
     const manager = { ...(await reach(signal)), engine: (each: AbortSignal) => tools.engine(each) }
     if ((await waitForLeader(manager, LEADER_TIMEOUT_MS, signal)) !== 'noLeader') {
-      const isBroken = await lacksOverlays(await manager.engine(signal), signal).catch(() => false)
-      result = isBroken
-        ? `${LEADER_DETAIL}, but this node cannot create overlay networks. ${overlaysHint}`
-        : LEADER_DETAIL
+      const fault = await findUnlockFault(await manager.engine(signal), signal).catch(() => null)
+      result = fault === null ? LEADER_DETAIL : `${LEADER_DETAIL}, but this node ${fault}. ${overlaysHint}`
     }
     return { state: 'done', detail: result }
   }
@@ -163,11 +161,12 @@ function unlockAll(
       return { state: 'failed', detail: 'Unlocked, but the swarm has no leader', error }
     }
     if (manager.attempt === null) return { state: 'skipped', detail: 'Not locked' }
-    if (role === 'manager' && (await lacksOverlays(await manager.engine(signal), signal))) {
+    const fault = role === 'manager' ? await findUnlockFault(await manager.engine(signal), signal) : null
+    if (fault !== null) {
       await allJoined
       const release = await restarts.acquire(signal)
       try {
-        yield* repairOverlays(name, manager, journal, tools, signal)
+        yield* repairManager(name, fault, manager, journal, tools, signal)
       } finally {
         release()
       }
@@ -192,8 +191,9 @@ function unlockAll(
   )
 }
 
-async function* repairOverlays(
+async function* repairManager(
   name: string,
+  fault: string,
   { host, engine }: ReachedManager,
   journal: PinJournal | undefined,
   tools: StepTools,
@@ -212,14 +212,10 @@ async function* repairOverlays(
     const outcome = yield* step.run(tools, signal)
     if (outcome.state === 'failed') throw outcome.error
   } catch (cause) {
-    throw new AppError(
-      'engine.failed',
-      `${name} cannot create overlay networks, and could not be repaired.`,
-      {
-        hint: `${overlaysHint} The repair ended with: ${toAppError(cause, 'Docker').message}`,
-        cause,
-      },
-    )
+    throw new AppError('engine.failed', `${name} ${fault}, and could not be repaired.`, {
+      hint: `${overlaysHint} The repair ended with: ${toAppError(cause, 'Docker').message}`,
+      cause,
+    })
   }
 }
 
