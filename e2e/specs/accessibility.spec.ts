@@ -102,7 +102,7 @@ for (const { colorScheme, ...size } of windows) {
       await expect(screen.dialog).toBeHidden()
     }
     await screen.goTo('storage/+shares')
-    await expect(screen.main.getByRole('heading', { name: 'No shares saved' })).toBeVisible()
+    await expect(screen.main).toContainText('nas.example.test')
     await scan('shares')
     await screen.goTo('secrets')
     await expect(screen.table('Secrets & configs').rows.first()).toBeVisible()
@@ -158,7 +158,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('grid').getByRole('row').nth(1)).toBeVisible()
     await scan('stack')
     await screen.goTo('stacks/shop/history')
-    await expect(screen.main.getByRole('heading', { name: 'No revisions yet' })).toBeVisible()
+    await expect(new StackScreen(screen).revision(1)).toBeVisible()
     await scan('history of a stack')
     await screen.goTo('deploy')
     await expect(screen.button(/^Compose file/)).toBeVisible()

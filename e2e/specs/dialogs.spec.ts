@@ -115,6 +115,7 @@ test('every dialog shows its confirm button at 1024×740, even with Details open
 
   await demo.goTo('nodes')
   await rowAction(demo, 'Nodes', 'demo-node3', 'Drain…')
+  await dialog.getByRole('checkbox', { name: 'Accept the risk of data loss' }).check()
   await new ActionDialog(page).confirm('Drain demo-node3')
   await demo.operations.expectDone('Draining demo-node3', 180_000)
   await rowAction(demo, 'Nodes', 'demo-node3', 'Activate')

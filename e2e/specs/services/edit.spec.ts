@@ -23,7 +23,7 @@ test('editing a service changes only the edited settings', async ({ demo: screen
   await field('Memory limit').fill('1 GiB')
   await field('API_URL').fill('http://api:4000')
   await expect(outcome).toContainText(/2 fields.*6 tasks/)
-  await expect(outcome).toContainText(/Compose file.*shop/)
+  await expect(outcome).toContainText(/saved.*revision of shop/)
   await expect(form.getByRole('group', { name: 'Docker command' })).toContainText(
     'docker service update --limit-memory 1g --env-add API_URL=http://api:4000 shop_web',
   )

@@ -43,7 +43,8 @@ test(
     await page.getByRole('checkbox', { name: 'I have stored the key' }).click()
     await page.getByRole('main').getByRole('button', { name: 'Close' }).click()
     await setup.expectReady()
-    expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
+    // node2 is the recommended manager, because the wizard fixes its problems by default.
+    expect((await cli('node2', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
     expect(await machines.exec('node2', 'ufw', 'status')).toMatch(/4789.*ALLOW/)
   },
 )
