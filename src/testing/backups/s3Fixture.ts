@@ -101,10 +101,16 @@ export async function startS3Server(network?: S3Network): Promise<S3Server> {
   }
 }
 
+/** A port that is in use in a lab's network namespace looks free here, so no port is returned twice. */
+const usedPorts = new Set<number>()
+
 export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, loopback))
   await Promise.all(servers.map((server) => once(server, 'listening')))
   const addresses = servers.map((server) => server.address())
   await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return addresses.map((address) => (typeof address === 'object' ? (address?.port ?? 0) : 0))
+  const ports = addresses.map((address) => (typeof address === 'object' ? (address?.port ?? 0) : 0))
+  if (ports.some((port) => usedPorts.has(port))) return freePorts(count)
+  for (const port of ports) usedPorts.add(port)
+  return ports
 }
