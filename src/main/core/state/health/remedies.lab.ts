@@ -338,7 +338,6 @@ describe.skipIf(!canStartLab)('the offered remedy ends', { timeout: 300_000 }, (
   })
 
   it.concurrent.each(troubles.filter(({ runsAlone }) => !runsAlone))('$title', followRemedy)
-  it.each(troubles.filter(({ runsAlone }) => runsAlone))('$title', followRemedy)
 
   it('a health check that needs its own name', async () => {
     await sh('docker network create -d overlay names')
@@ -347,6 +346,7 @@ describe.skipIf(!canStartLab)('the offered remedy ends', { timeout: 300_000 }, (
     await expectAdvice('loop', 'Check 127.0.0.1')
     await update('loop', `--health-cmd 'wget -qO- http://127.0.0.1/'`)
     await waitForTask('loop', 'Running')
+    await sh('docker service rm loop')
   })
 
   it('a leftover VXLAN interface', async () => {
@@ -358,7 +358,11 @@ describe.skipIf(!canStartLab)('the offered remedy ends', { timeout: 300_000 }, (
     await expectAdvice('blocked', 'ip link show type vxlan')
     await sh(`ip link delete $(ip link show type vxlan | grep -o 'vx-[^:]*')`, 'node2')
     await waitForTask('blocked', 'Running')
+    await sh('docker service rm blocked')
   })
+
+  // After these tests, the registry requires a login.
+  it.each(troubles.filter(({ runsAlone }) => runsAlone))('$title', followRemedy)
 
   it('a disk without free inodes', async () => {
     const many = '/var/lib/docker/volumes/many'
