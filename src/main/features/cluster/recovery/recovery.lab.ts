@@ -139,7 +139,7 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
   it('lists the lost managers in the preview of a forced new cluster', async () => {
     const preview = await swarmdeck.preview(connection, { kind: 'swarm.forceNew' })
     expect(preview).toMatchObject({ typedName: 'node1', destructive: true })
-    expect(preview.consequences[0]?.text).toContain(`${lab.address('node2')}:2377`)
+    expect(preview.consequences[0]?.text).toMatch(/node2 and node3|node3 and node2/)
   })
 
   it('keeps nodes and services when forcing a new cluster', async () => {
