@@ -9,7 +9,7 @@ import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataF
 import { continueHistory, findLeftData } from './dataHistory.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { getEffectiveUpdateState } from './pausedUpdate.ts'
-import { getNextRunTime, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
+import { getNextRunTime, hasExited, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { findUnavailableNodes } from './unavailableNodes.ts'
@@ -54,7 +54,10 @@ export function evaluateService(
   // Docker never marks the rollback of a job as finished, so ignore the update state of jobs.
   const state = isJob(service) ? 'completed' : getEffectiveUpdateState(service, wanted, nodes, now)
   const health = serviceHealthOf({ ...evaluated, update: { state } })
-  const withHealth = { ...evaluated, health, withoutData }
+  // The pause is reported without a grace period. If the missing replicas had one, an outage would send two alerts.
+  const rejected = health === 'paused' ? wanted.filter(isRetryingRejection).length : 0
+  const overdue = Math.max(evaluated.overdue, Math.min(rejected, counted.desired - counted.running))
+  const withHealth = { ...evaluated, overdue, health, withoutData }
   const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
   if (reason === null) return { ...withHealth, reason }
   const replicas = withHealth.running > 0 ? [] : (continueHistory(service, tasks, context)?.replicas ?? [])
@@ -69,6 +72,9 @@ export function evaluateService(
     },
   }
 }
+
+const isRetryingRejection = ({ state, tasks }: Replica): boolean =>
+  state === 'replacing' && tasks.find(hasExited)?.state === 'rejected'
 
 const hasJobFailed = (service: Service, tasks: readonly Task[]): boolean =>
   runsToCompletion(service) &&

@@ -60,6 +60,14 @@ describe('a stop-first update', () => {
     expect(rate(updating, [task('preparing', 50), task('rejected', 0, 50), stopped], 60)).toBe('critical')
   })
 
+  it('is an outage at once if a rejected task pauses it, unless another replica runs', () => {
+    const tasks = [task('preparing', 12), task('rejected', 0, 1), stopped]
+    expect(rate(update('paused'), tasks, 15)).toBe('critical')
+    const two = { ...update('paused'), mode: { kind: 'replicated', replicas: 2 } } as const
+    expect(rate(two, [...tasks, task('running', -60, -60, { slot: 2 })], 15)).toBe('degraded')
+    expect(rate(updating, tasks, 15)).toBeNull()
+  })
+
   it('is quiet while the new task waits for the old task’s port', () => {
     const pending = task('pending', 0, 0, { nodeId: null, error: 'no suitable node' })
     const slow = { ...updating, stopGraceMs: 120_000 }
