@@ -28,6 +28,8 @@ import {
 
 export interface FakeSwarmOptions extends Partial<Omit<FakeSwarm, 'nodes' | 'services'>> {
   readonly nodes?: readonly RawNodeObject[]
+  /** The node whose ID and address this Engine reports. The default is node1. */
+  readonly localNode?: string
   readonly services?: readonly RawServiceObject[]
 }
 
@@ -56,12 +58,17 @@ export class FakeSwarm extends FakeEngine {
   readonly #nodeId: string
   readonly #address: string
 
-  constructor({ nodes = [managerNode('node1')], services = [], ...fields }: FakeSwarmOptions) {
+  constructor({
+    nodes = [managerNode('node1')],
+    services = [],
+    localNode = 'node1',
+    ...fields
+  }: FakeSwarmOptions) {
     super((request) => this.#route(request))
     Object.assign(this, fields)
     this.nodes = new Map(nodes.map((node) => [node.ID, node]))
     this.services = new Map(services.map((service) => [service.ID, service]))
-    const local = this.#findNode('node1') ?? managerNode('node1')
+    const local = this.#findNode(localNode) ?? managerNode(localNode)
     this.#nodeId = local.ID
     this.#address = local.Status.Addr
     this.tools = { engine: async () => this.engine, state: () => this.#readState() }

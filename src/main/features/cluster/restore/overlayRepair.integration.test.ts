@@ -35,11 +35,11 @@ function setState(state: string): void {
   for (const node of fake.nodes.values()) node.Status.State = state
 }
 
-async function runStep(mayStop: boolean): Promise<Outcome> {
+async function runStep(mayStop: boolean, stateAfterRestart = 'ready'): Promise<Outcome> {
   const onStart = (): void => {
     starts += 1
     fake.overlays ||= starts === 2
-    setState('ready')
+    setState(stateAfterRestart)
   }
   const run = (script: string) => ({ stdout: fakeRestartOutput(script, onStart) })
   const host = fakeHost({ engine: fake.engine, run })
@@ -77,6 +77,13 @@ it('restarts Docker on a manager that stays down', async () => {
   setState('down')
   expect(await runStep(true)).toMatchObject({ state: 'done' })
   expect(starts).toBe(1)
+})
+
+it('gives up on a manager that is still down after two restarts', async () => {
+  fake.overlays = true
+  setState('down')
+  expect(await runStep(true, 'down')).toMatchObject({ state: 'failed' })
+  expect(starts).toBe(2)
 })
 
 it('waits for a manager that is only slow to register', async () => {

@@ -36,6 +36,9 @@ const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
 /** A node that cannot reach the leader tries again after at most eight seconds. */
 const READY_TIMEOUT_MS = 20_000
+const STAYS_DOWN = 'is still listed as down'
+/** This bug is rare, so a node that stays down more often has another problem. */
+const MAX_RESTARTS_IF_DOWN = 2
 
 /** Describes why an unlocked manager needs another restart. Returns null if it needs none. */
 export async function findUnlockFault(engine: Engine, signal: AbortSignal): Promise<string | null> {
@@ -54,7 +57,7 @@ export async function findUnlockFault(engine: Engine, signal: AbortSignal): Prom
     timeoutMs: READY_TIMEOUT_MS,
     signal,
   })
-  return staysDown ? 'is still listed as down' : null
+  return staysDown ? STAYS_DOWN : null
 }
 
 /**
@@ -75,14 +78,16 @@ export function createOverlayRepair({ name, host, journal, stopped, mayStop }: O
     async *run(tools, signal) {
       const machine = stopped()
       if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
-      for (let restartCount = 0; ; restartCount += 1) {
+      for (let restartCount = 0, downCount = 0; ; restartCount += 1) {
         const fault = yield* retryTransient(async (each) => findUnlockFault(await engine(each), each), {
           signal,
           limitMs: REJOIN_TIMEOUT_MS,
         })
         if (fault === null) return { state: 'done', detail: 'Working' }
         const problem = `${name} is unlocked, but ${fault}`
-        if (restartCount === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
+        if (fault === STAYS_DOWN) downCount += 1
+        const isAtLimit = restartCount === MAX_DOCKER_RESTARTS || downCount > MAX_RESTARTS_IF_DOWN
+        if (isAtLimit || signal.aborted || !(await mayStop(tools, signal))) {
           const error = new AppError('engine.failed', `${problem}.`, { hint: overlaysHint })
           return { state: 'failed', detail: problem, error }
         }

@@ -22,8 +22,8 @@ const off = new AppError('ssh.unreachable', 'No route to host.')
 /** Three locked managers. Swarmdeck is connected to node1, and has saved the key of `swarmId`. */
 async function powerCut(swarmId = 'swarm1') {
   const nodes = ['node1', 'node2', 'node3'].map((name) => managerNode(name))
-  const start = () => createTestSwarm({ state: 'locked', unlockKey, nodes })
-  const managers = [await start(), await start(), await start()] as const
+  const start = (localNode: string) => createTestSwarm({ state: 'locked', unlockKey, nodes, localNode })
+  const managers = [await start('node1'), await start('node2'), await start('node3')] as const
   const known = nodes.map(({ ID, Description, Status }) => ({
     nodeId: ID,
     hostname: Description.Hostname,
