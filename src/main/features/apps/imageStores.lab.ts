@@ -162,7 +162,10 @@ RUN dd if=/dev/urandom of=/large bs=1M count=${megabytes}\nCOPY page /www/\nEXPO
     await sh('node2', 'chmod -x /usr/bin/ssh-keygen')
     onTestFinished(async () => void (await sh('node2', 'chmod +x /usr/bin/ssh-keygen')))
     const relayed = await deploy({ Dockerfile: Dockerfile.replace('bs=1M', 'bs=100k') })
-    expect(relayed).toContain('to node2 through Swarmdeck, because node2 has no SSH client')
+    // The reason depends on whether the cached list of node2's programs has expired.
+    expect(relayed).toMatch(
+      /to node2 through Swarmdeck, because node2 (?:could not log in|has no SSH client)/,
+    )
     expect(await readTunnelShare('node2')).toBeGreaterThan(0.09)
   })
 
