@@ -162,7 +162,7 @@ RUN dd if=/dev/urandom of=/large bs=1M count=${megabytes}\nCOPY page /www/\nEXPO
     await sh('node2', 'chmod -x /usr/bin/ssh-keygen')
     onTestFinished(async () => void (await sh('node2', 'chmod +x /usr/bin/ssh-keygen')))
     const relayed = await deploy({ Dockerfile: Dockerfile.replace('bs=1M', 'bs=100k') })
-    // The reason depends on whether the cached list of node2's programs has expired.
+    // Swarmdeck remembers for five minutes that node2 has an SSH client, so it may try to log in first.
     expect(relayed).toMatch(
       /to node2 through Swarmdeck, because node2 (?:could not log in|has no SSH client)/,
     )

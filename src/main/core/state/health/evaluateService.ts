@@ -54,7 +54,8 @@ export function evaluateService(
   // Docker never marks the rollback of a job as finished, so ignore the update state of jobs.
   const state = isJob(service) ? 'completed' : getEffectiveUpdateState(service, wanted, nodes, now)
   const health = serviceHealthOf({ ...evaluated, update: { state } })
-  // The pause is reported without a grace period. If the missing replicas had one, an outage would send two alerts.
+  // If a rejected task paused the update, its replica counts as missing at once. Otherwise, one outage would
+  // send "Update paused" and then "Service down".
   const rejected = health === 'paused' ? wanted.filter(isRetryingRejection).length : 0
   const overdue = Math.max(evaluated.overdue, Math.min(rejected, counted.desired - counted.running))
   const withHealth = { ...evaluated, overdue, health, withoutData }

@@ -72,7 +72,12 @@ it('explains the fix instead of restarting if the swarm needs the manager', asyn
   expect(starts).toBe(0)
 })
 
-it('restarts Docker on a manager that stays down', async () => {
+it('restarts Docker on a manager that stays down, even if a read fails', async () => {
+  let reads = 0
+  fake.intercept = ({ path }) =>
+    path.startsWith('/nodes/') && (reads += 1) === 2
+      ? { status: 500, body: { message: 'failed' } }
+      : undefined
   fake.overlays = true
   setState('down')
   expect(await runStep(true)).toMatchObject({ state: 'done' })

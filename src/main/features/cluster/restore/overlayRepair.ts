@@ -34,30 +34,31 @@ interface OverlayRepairOptions {
 
 const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
-/** A node that cannot reach the leader tries again after at most eight seconds. */
+/** Allows for two attempts to reach the leader, which Docker makes up to eight seconds apart. */
 const READY_TIMEOUT_MS = 20_000
 const STAYS_DOWN = 'is still listed as down'
-/** This bug is rare, so a node that stays down more often has another problem. */
+/** If a manager is still down after this many restarts, the cause is probably not Docker's bug. */
 const MAX_RESTARTS_IF_DOWN = 2
 
 /** Describes why an unlocked manager needs another restart. Returns null if it needs none. */
 export async function findUnlockFault(engine: Engine, signal: AbortSignal): Promise<string | null> {
   if (await lacksOverlays(engine, signal)) return 'cannot create overlay networks'
-  // If a node's old heartbeat expires while it registers again, it stays down until its next registration.
+  // Docker bug: if a restarted node reconnects just as the leader's heartbeat timeout for it expires, the
+  // swarm lists the node as down until it reconnects again.
   const staysDown = await waitUntil({
     read: async () => {
       const membership = await readMembership(engine, signal)
       if (!isActiveManager(membership) || membership.nodeId === null) return false
-      // The request fails during a leader election, after which every node registers again.
+      // The request can fail during a leader election. The state is then unknown, so read it again.
       const node = await getNode(engine, membership.nodeId, signal).catch(() => null)
-      return node?.state === 'down'
+      return node === null ? null : node.state === 'down'
     },
-    isDone: (isDown) => !isDown,
+    isDone: (isDown) => isDown === false,
     intervalMs: 1000,
     timeoutMs: READY_TIMEOUT_MS,
     signal,
   })
-  return staysDown ? STAYS_DOWN : null
+  return staysDown === true ? STAYS_DOWN : null
 }
 
 /**
