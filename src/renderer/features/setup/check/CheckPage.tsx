@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'
-import { machineEndpoint, type Repair } from '../../../../shared/model/setup/setup.ts'
+import { machineEndpoint } from '../../../../shared/model/setup/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
@@ -44,11 +44,7 @@ export function CheckPage() {
   )
   const shownError = setup.state === 'stopped' ? operation?.error?.message : undefined
   const groupedSteps = useMemo(() => groupSteps(names, operation, shownError), [names, operation, shownError])
-  // If the setup was interrupted, it may have applied some fixes since the last check.
-  const isPending = ({ machineId, title }: Repair) =>
-    groupedSteps.byMachine.get(machineId)?.some((step) => step.state === 'done' && step.title === title) !==
-    true
-  const shared = findSharedFindings(setup, isPending)
+  const shared = findSharedFindings(setup)
   const isRunning = setup.state === 'running'
   const failedIds = new Set(
     setup.state === 'stopped' && operation?.action.kind === 'swarm.addMachines'
@@ -109,7 +105,7 @@ export function CheckPage() {
                   machine={machine}
                   keys={keys}
                   prompts={prompts}
-                  isShown={(item) => !shared.items.has(item) && ('about' in item || isPending(item))}
+                  isShown={(item) => !shared.items.has(item)}
                   steps={groupedSteps.byMachine.get(machine.id) ?? []}
                   {...(failedIds.has(machine.id) && machines.length > 1
                     ? { onSkip: () => run.start([machine.id]) }

@@ -25,7 +25,7 @@ const toFindingKey = ({ about, severity, text, reason, remedies }: Finding): str
 /** Errors and blocked routes have controls that apply to one server. */
 const canShare = ({ error, about }: Finding): boolean => error === null && about !== 'reachability'
 
-export function findSharedFindings(setup: Setup, isPending: (repair: Repair) => boolean): SharedFindings {
+export function findSharedFindings(setup: Setup): SharedFindings {
   const states = setup.choices.machines
     .map(({ id }) => ({ id, ...groupCheckResults(setup, id) }))
     .filter(({ isChecking }) => !isChecking)
@@ -36,7 +36,7 @@ export function findSharedFindings(setup: Setup, isPending: (repair: Repair) => 
     groups.set(machineIds.join(), group)
     return group
   }
-  const repairs = states.flatMap((state) => state.repairs.filter(isPending))
+  const repairs = states.flatMap((state) => state.repairs)
   for (const copies of Map.groupBy(repairs, toRepairKey).values()) {
     const [first, ...others] = copies
     if (first === undefined || others.length === 0) continue
