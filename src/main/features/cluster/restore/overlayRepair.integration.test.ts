@@ -84,6 +84,14 @@ it('restarts Docker on a manager that stays down, even if a read fails', async (
   expect(starts).toBe(1)
 })
 
+it('fails without a restart if the node’s state stays unknown', async () => {
+  fake.intercept = ({ path }) =>
+    path.startsWith('/nodes/') ? { status: 500, body: { message: 'failed' } } : undefined
+  fake.overlays = true
+  await expect(runStep(true)).rejects.toMatchObject({ hint: expect.stringContaining('docker node ls') })
+  expect(starts).toBe(0)
+})
+
 it('gives up on a manager that is still down after two restarts', async () => {
   fake.overlays = true
   setState('down')

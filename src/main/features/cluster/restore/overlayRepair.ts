@@ -36,29 +36,44 @@ const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
 /** Allows for two attempts to reach the leader, which Docker makes up to eight seconds apart. */
 const READY_TIMEOUT_MS = 20_000
+const ELECTION_TIMEOUT_MS = 90_000
 const STAYS_DOWN = 'is still listed as down'
 /** If a manager is still down after this many restarts, the cause is probably not Docker's bug. */
 const MAX_RESTARTS_IF_DOWN = 2
 
-/** Describes why an unlocked manager needs another restart. Returns null if it needs none. */
+/** Returns why an unlocked manager needs another restart, or null. Throws if its status stays unknown. */
 export async function findUnlockFault(engine: Engine, signal: AbortSignal): Promise<string | null> {
   if (await lacksOverlays(engine, signal)) return 'cannot create overlay networks'
   // Docker bug: if a restarted node reconnects just as the leader's heartbeat timeout for it expires, the
   // swarm lists the node as down until it reconnects again.
   const staysDown = await waitUntil({
-    read: async () => {
-      const membership = await readMembership(engine, signal)
-      if (!isActiveManager(membership) || membership.nodeId === null) return false
-      // The request can fail during a leader election. The state is then unknown, so read it again.
-      const node = await getNode(engine, membership.nodeId, signal).catch(() => null)
-      return node === null ? null : node.state === 'down'
-    },
-    isDone: (isDown) => isDown === false,
+    read: () => isListedAsDown(engine, signal),
+    isDone: (isDown) => !isDown,
     intervalMs: 1000,
     timeoutMs: READY_TIMEOUT_MS,
     signal,
   })
-  return staysDown === true ? STAYS_DOWN : null
+  return staysDown ? STAYS_DOWN : null
+}
+
+async function isListedAsDown(engine: Engine, signal: AbortSignal): Promise<boolean> {
+  const isDown = await waitUntil({
+    read: async () => {
+      const membership = await readMembership(engine, signal)
+      if (!isActiveManager(membership) || membership.nodeId === null) return false
+      // The request can fail during a leader election, or while another manager restarts.
+      const node = await getNode(engine, membership.nodeId, signal).catch(() => null)
+      return node === null ? null : node.state === 'down'
+    },
+    isDone: (value) => value !== null,
+    intervalMs: 1000,
+    timeoutMs: ELECTION_TIMEOUT_MS,
+    signal,
+  })
+  if (isDown !== null) return isDown
+  throw new AppError('engine.failed', 'The manager is unlocked, but Docker did not report its status.', {
+    hint: 'Run “docker node ls” on a manager, and check that the node is ready.',
+  })
 }
 
 /**
