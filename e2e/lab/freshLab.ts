@@ -9,6 +9,8 @@ const execute = promisify(execFile)
 const script = join(import.meta.dirname, 'lab.sh')
 /** lab.sh exits with this code if the lab's folder, name prefix or IP addresses are already in use. */
 const IN_USE_EXIT_CODE = 3
+/** The first `databases` command builds the images, which takes minutes on a busy computer. */
+const COMMAND_TIMEOUT_MS = 10 * 60_000
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
 /**
@@ -81,7 +83,11 @@ export async function freshLab({
       MANAGERS: String(managers),
     }
     const lab = async (...args: string[]): Promise<string> => {
-      const { stdout } = await execute(script, args, { env, timeout: 180_000, maxBuffer: 64 << 20 })
+      const { stdout } = await execute(script, args, {
+        env,
+        timeout: COMMAND_TIMEOUT_MS,
+        maxBuffer: 64 << 20,
+      })
       return stdout
     }
     const down = async (): Promise<void> => void (await lab('down'))
