@@ -25,7 +25,7 @@ const withDom = {
  * Timeouts for tests on real Docker. An operation that is usually instant can take 90 seconds on the swarm
  * leader.
  */
-const labTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 }
+const labTimeouts = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } }
 
 export default defineConfig({
   plugins: [react()],
