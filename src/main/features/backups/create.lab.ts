@@ -168,6 +168,9 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
       const sent = (): number =>
         Number(/bytes.*\n\s*(\d+)[^\n]*$/.exec(onNode(2, 'ip -s link show eth0'))?.[1])
       async function backUp() {
+        // Reconnect, because the list of a node's programs is cached for each connection.
+        await lab.app.handlers.connections.disconnect({ id: lab.connectionId }, lab.context)
+        await lab.app.handlers.connections.connect({ id: lab.connectionId }, lab.context)
         const before = sent()
         await expectSuccess(backupOf('text'))
         const { archive, bytes } = await readNewest('text')
