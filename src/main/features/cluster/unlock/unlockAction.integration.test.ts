@@ -42,6 +42,14 @@ describe('unlocking', () => {
     )
   })
 
+  it('says so if the node cannot be checked afterward', async () => {
+    const swarm = await locked()
+    const accepted = await run(swarm, unlocking)
+    swarm.intercept = ({ path }) =>
+      path.startsWith('/nodes/') ? { status: 500, body: { message: 'failed' } } : undefined
+    expect((await follow(swarm, accepted)).at(-1)?.detail).toMatch(/could not be checked.*docker node ls/)
+  })
+
   it('uses the saved key if none is given', async () => {
     const swarm = await locked()
     await run(swarm, { kind: 'swarm.unlock' }, withSavedKeys(unlockKey))

@@ -95,8 +95,11 @@ function followConnected(
     yield { detail: WAITING_DETAIL }
     const manager = { ...(await reach(signal)), engine: (each: AbortSignal) => tools.engine(each) }
     if ((await waitForLeader(manager, LEADER_TIMEOUT_MS, signal)) !== 'noLeader') {
-      const fault = await findUnlockFault(await manager.engine(signal), signal).catch(() => null)
-      result = fault === null ? LEADER_DETAIL : `${LEADER_DETAIL}, but this node ${fault}. ${overlaysHint}`
+      result = await findUnlockFault(await manager.engine(signal), signal).then(
+        (fault) =>
+          fault === null ? LEADER_DETAIL : `${LEADER_DETAIL}, but this node ${fault}. ${overlaysHint}`,
+        () => `${LEADER_DETAIL}, but this node could not be checked. Run “docker node ls” to see its status.`,
+      )
     }
     return { state: 'done', detail: result }
   }
