@@ -99,10 +99,18 @@ it('gives up on a manager that is still down after two restarts', async () => {
   expect(starts).toBe(2)
 })
 
-it('waits for a manager that is only slow to register', async () => {
-  fake.overlays = true
-  setState('down')
-  setTimeout(() => setState('ready'), 8000)
-  expect(await runStep(true)).toMatchObject({ state: 'done' })
-  expect(starts).toBe(0)
-})
+it.each([0, 40_000])(
+  'waits for a manager that is slow to register after an election of %i ms',
+  async (ms) => {
+    const electedAt = Date.now() + ms
+    fake.intercept = ({ path }) =>
+      path.startsWith('/nodes/') && Date.now() < electedAt
+        ? { status: 500, body: { message: 'failed' } }
+        : undefined
+    fake.overlays = true
+    setState('down')
+    setTimeout(() => setState('ready'), ms + 8000)
+    expect(await runStep(true)).toMatchObject({ state: 'done' })
+    expect(starts).toBe(0)
+  },
+)

@@ -34,8 +34,11 @@ interface OverlayRepairOptions {
 
 const REJOIN_TIMEOUT_MS = 3 * 60_000
 const RESTART_TIMEOUT_MS = 10 * 60_000
-/** Allows for two attempts to reach the leader, which Docker makes up to eight seconds apart. */
-const READY_TIMEOUT_MS = 20_000
+/**
+ * Allows for two attempts to reach the leader, which Docker makes up to eight seconds apart. The limit is a
+ * number of checks, one per second, so that the time of a leader election does not count.
+ */
+const MAX_READY_CHECKS = 20
 const ELECTION_TIMEOUT_MS = 90_000
 const STAYS_DOWN = 'is still listed as down'
 /** If a manager is still down after this many restarts, the cause is probably not Docker's bug. */
@@ -50,7 +53,7 @@ export async function findUnlockFault(engine: Engine, signal: AbortSignal): Prom
     read: () => isListedAsDown(engine, signal),
     isDone: (isDown) => !isDown,
     intervalMs: 1000,
-    timeoutMs: READY_TIMEOUT_MS,
+    maxAttempts: MAX_READY_CHECKS,
     signal,
   })
   return staysDown ? STAYS_DOWN : null
