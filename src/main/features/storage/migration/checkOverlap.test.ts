@@ -1,26 +1,63 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
+import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { errorResponse, fakeEngine, type FakeResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
+import { stub } from '../../../../testing/stub.ts'
+import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
+import { testLabel } from '../shareTest/testJob.ts'
 import { assertOwnFolder } from './checkOverlap.ts'
 
-const check =
-  (path: string, written: string[], source = 'notes') =>
-  () => {
-    const data = { written, localVolumes: [], hostPaths: [], shareLocations: { wiki: 'nas:/srv/wiki' } }
-    const options = { type: 'nfs', device: `:${path}`, o: 'addr=NAS' }
-    const state = sampleState({ services: [sampleService({ data })] })
-    assertOwnFolder(source, { name: 'new', driver: 'local', labels: {}, options }, state)
-  }
+const { signal } = new AbortController()
+const target = (path: string) => ({
+  name: 'new',
+  driver: 'local',
+  labels: {},
+  options: { type: 'nfs', device: `:${path}`, o: 'addr=NAS' },
+})
+const labeled = (label: string) => ({ body: { Name: 'volume', Labels: { [label]: '' } } })
+
+function check(path: string, written: string[], source = 'notes') {
+  const data = { written, localVolumes: [], hostPaths: [], shareLocations: { wiki: 'nas:/srv/wiki' } }
+  const state = sampleState({ services: [sampleService({ data })] })
+  return assertOwnFolder(source, target(path), state, stub({}), signal)
+}
+
+/** @param volumes the node's response for each volume that had the parent folder mounted at the last poll */
+async function checkMounted(volumes: Record<string, FakeResponse>) {
+  const fake = await fakeEngine(({ path }) => volumes[path.replace('/volumes/', '')])
+  onTestFinished(() => fake.close())
+  const share = { nodeId: 'n1', address: 'nas:/srv', volumes: Object.keys(volumes), readOnly: false }
+  const state = { services: new Map(), shares: [stub<MountedShare>(share)] }
+  const tools = { nodeHost: async () => fakeHost({ engine: fake.engine }) }
+  return assertOwnFolder('notes', target('/srv/notes'), state, tools, signal)
+}
 
 it.each([
   ['/srv//wiki/', 'is'],
   ['/srv/wiki/notes', 'is inside'],
   ['/', 'contains'],
-])('refuses %s, which %s the folder of another volume', (path, relation) => {
-  expect(check(path, ['wiki'])).toThrow(`${relation} the folder of wiki`)
+])('refuses %s, which %s the folder of another volume', async (path, relation) => {
+  await expect(check(path, ['wiki'])).rejects.toThrow(`${relation} the folder of wiki`)
 })
 
-it('accepts a similar name, a parent that is only read, and the migrated volume', () => {
-  expect(check('/srv/wiki2', ['wiki'])).not.toThrow()
-  expect(check('/srv/wiki/notes', [])).not.toThrow()
-  expect(check('/srv/wiki', ['wiki'], 'wiki')).not.toThrow()
+it('accepts a similar name, a parent that is only read, and the migrated volume', async () => {
+  await expect(check('/srv/wiki2', ['wiki'])).resolves.toBeUndefined()
+  await expect(check('/srv/wiki/notes', [])).resolves.toBeUndefined()
+  await expect(check('/srv/wiki', ['wiki'], 'wiki')).resolves.toBeUndefined()
+})
+
+it.each([
+  ['a share test', labeled(testLabel)],
+  ['the file browser', labeled(FILE_HELPER_LABEL)],
+  ['a volume that was just removed', errorResponse(404, 'no such volume')],
+])('ignores the mount of %s', async (_, volume) => {
+  await expect(checkMounted({ volume })).resolves.toBeUndefined()
+})
+
+it.each([
+  ['a Compose project', labeled('com.docker.compose.project')],
+  ['a volume that cannot be inspected', errorResponse(500, 'failed')],
+])('refuses the folder of %s', async (_, media) => {
+  await expect(checkMounted({ test: labeled(testLabel), media })).rejects.toThrow('the folder of media')
 })

@@ -1,7 +1,13 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { locationOf } from '../../../../shared/storage/shareLocation.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { VolumeSpec } from '../volumes/volumeApi.ts'
+import { testLabel } from '../shareTest/testJob.ts'
+import { inspectVolume, type VolumeSpec } from '../volumes/volumeApi.ts'
+
+const TIMEOUT_MS = 12_000
 
 const contains = (outer: string, inner: string): boolean =>
   `${inner}/`.startsWith(`${outer.replace(/\/$/, '')}/`)
@@ -10,11 +16,13 @@ const contains = (outer: string, inner: string): boolean =>
  * Refuses a copy that would mix the files of two volumes. Many images take ownership of all files in their volume,
  * which locks the other service out. A read-only mount of a parent folder, as for backups, is harmless.
  */
-export function assertOwnFolder(
+export async function assertOwnFolder(
   source: string,
   { driver, options }: VolumeSpec,
   { services, shares = [] }: Pick<ClusterState, 'services' | 'shares'>,
-): void {
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<void> {
   const target = locationOf(options, driver)
   if (target === null) return
   const declared = [...services.values()].flatMap(({ data }) =>
@@ -22,23 +30,46 @@ export function assertOwnFolder(
       name,
       address,
       readOnly: !data.written.includes(name),
+      nodeId: null,
     })),
   )
   // A spec has no location for a volume that was created on the nodes.
   const declaredNames = new Set(declared.map(({ name }) => name))
-  const mounted = shares.flatMap(({ volumes, address, readOnly }) =>
-    volumes.flatMap((name) => (declaredNames.has(name) ? [] : { name, address, readOnly })),
+  const mounted = shares.flatMap(({ volumes, address, readOnly, nodeId }) =>
+    volumes.flatMap((name) => (declaredNames.has(name) ? [] : { name, address, readOnly, nodeId })),
   )
-  const other = [...declared, ...mounted].find(
+  const overlapping = [...declared, ...mounted].filter(
     ({ name, address, readOnly }) =>
       name !== source && (contains(target, address) || (!readOnly && contains(address, target))),
   )
-  if (other === undefined) return
-  const relation =
-    other.address === target ? 'is' : contains(target, other.address) ? 'contains' : 'is inside'
-  throw new AppError(
-    'input.invalid',
-    `${target} ${relation} the folder of ${other.name}, so their files would be mixed.`,
-    { field: 'allowOverlap', hint: 'Choose a separate folder, or allow the overlap (allowOverlap: true).' },
-  )
+  for (const { name, address, nodeId } of overlapping) {
+    if (nodeId !== null && (await isTemporaryOrGone(name, nodeId, tools, signal))) continue
+    const relation = address === target ? 'is' : contains(target, address) ? 'contains' : 'is inside'
+    throw new AppError(
+      'input.invalid',
+      `${target} ${relation} the folder of ${name}, so their files would be mixed.`,
+      { field: 'allowOverlap', hint: 'Choose a separate folder, or allow the overlap (allowOverlap: true).' },
+    )
+  }
+}
+
+/**
+ * The list of mounted shares is polled, so it can have a removed volume. It also has the volumes of share tests
+ * and of the file browser. Returns false if the node does not respond.
+ */
+async function isTemporaryOrGone(
+  name: string,
+  nodeId: string,
+  tools: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const deadline = withTimeout(signal, TIMEOUT_MS)
+  try {
+    const host = await tools.nodeHost(nodeId, deadline)
+    const volume = await inspectVolume(await host.engine(deadline), name, deadline)
+    return volume === null || [testLabel, FILE_HELPER_LABEL].some((label) => label in (volume.Labels ?? {}))
+  } catch {
+    signal.throwIfAborted()
+    return false
+  }
 }

@@ -117,7 +117,8 @@ export async function planMigration(
     tools,
     signal,
   )
-  if (copySources.length > 0 && action.allowOverlap !== true) assertOwnFolder(action.volume, target, state)
+  if (copySources.length > 0 && action.allowOverlap !== true)
+    await assertOwnFolder(action.volume, target, state, tools, signal)
   const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const currentServices = raw.map((each) => ({
