@@ -20,7 +20,7 @@ const POLL_INTERVAL_MS = 200
 
 /**
  * Several restarts may be needed. The node must be unlocked after each Docker restart, and unlocking can
- * trigger the bug again (seen in 6 of 10 unlocks on a busy host).
+ * trigger the bug again (seen in 7 of 10 unlocks on a host with one CPU).
  */
 export const MAX_DOCKER_RESTARTS = 15
 
