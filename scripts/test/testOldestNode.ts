@@ -17,7 +17,7 @@ const FILTERS = [
   'revisions/revision',
 ]
 
-const version = process.argv[2] ?? `${MIN_NODE_VERSION.join('.')}.0`
+const version = process.argv[2] ?? `${MIN_NODE_VERSION}.0`
 const node = await ensureNode(`These tests need Node.js ${version}`, process.env, version)
 if (node === null) process.exit(1)
 await buildOrExit()

@@ -100,7 +100,7 @@ async function runOnSupportedNode(args: readonly string[], work: () => Promise<v
   const { ensureNode } = await import('./ensureNodeVersion.ts')
   const { runInstead } = await loadProcessTools()
   const node = await ensureNode(
-    `Swarmdeck needs Node.js ${MIN_NODE_VERSION.join('.')} or newer (except 23), but you are running ${process.versions.node}`,
+    `Swarmdeck needs Node.js ${MIN_NODE_VERSION} or newer (except 23), but you are running ${process.versions.node}`,
   )
   process.exitCode = node === null ? 1 : await runInstead(node, [process.argv[1] ?? '', ...args])
 }
