@@ -205,6 +205,7 @@ export function setupNeedingRepairs(): Setup {
         severity: 'blocking',
         text: 'Docker is not installed',
         reason: 'Every node runs Docker Engine.',
+        remedies: [{ ...repair(), id: 'docker.install', runnable: true }],
       }),
     ],
   })

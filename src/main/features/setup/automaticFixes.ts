@@ -1,5 +1,6 @@
 // Lists the fixes that the setup can apply for the problems that the server checks found.
 import {
+  getRepairId,
   isPortRestriction,
   type Finding,
   type MachineCheck,
@@ -18,11 +19,9 @@ const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remed
   return about === 'reachability' ? runnable : runnable.slice(0, 1)
 }
 
-const idOf = ({ machineId, id }: Remedy): string => `${machineId}/${id}`
-
 /** True if the problem can be fixed automatically and all of its fixes are selected. */
 export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolean {
-  const ids = offeredRemedies(finding).map(idOf)
+  const ids = offeredRemedies(finding).map(getRepairId)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }
 
@@ -30,7 +29,7 @@ export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolea
 export const withoutFixedFindings = (check: MachineCheck, appliedIds: ReadonlySet<string>): MachineCheck => ({
   ...check,
   findings: check.findings.filter((finding) => {
-    const ids = offeredRemedies(finding).map(idOf)
+    const ids = offeredRemedies(finding).map(getRepairId)
     return ids.length === 0 || !ids.every((id) => appliedIds.has(id))
   }),
 })
@@ -50,7 +49,7 @@ export function repairsOf(
     for (const finding of findings) {
       for (const remedy of offeredRemedies(finding)) {
         const { machineId, label, commands, note, restartWarning, persistenceCheck, destructive } = remedy
-        const id = idOf(remedy)
+        const id = getRepairId(remedy)
         const name = names.get(machineId) ?? machineId
         found.set(id, {
           id,

@@ -1,7 +1,7 @@
 // The state of a swarm setup: the servers to add, their check results, the planned steps and the progress.
 import { z } from 'zod'
 import { appErrorData } from '../../errors.ts'
-import { machineCheck, reachProbe, remedy } from './machineCheck.ts'
+import { machineCheck, reachProbe, remedy, type Remedy } from './machineCheck.ts'
 import { setupChoices, withoutMachineSecrets } from './setupChoices.ts'
 
 export * from './machineCheck.ts'
@@ -27,6 +27,8 @@ export const repair = z.object({
   ...remedy.pick({ restartWarning: true, persistenceCheck: true }).shape,
 })
 export type Repair = z.infer<typeof repair>
+
+export const getRepairId = ({ machineId, id }: Remedy): string => `${machineId}/${id}`
 
 export const restrictRemedyId = 'firewall.restrict'
 /**

@@ -1,5 +1,11 @@
 // Sorts a server's check results into three groups: passed, fixable by the wizard, and fixable only by hand.
-import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup/setup.ts'
+import {
+  getRepairId,
+  type Finding,
+  type MachineCheck,
+  type Repair,
+  type Setup,
+} from '../../../../shared/model/setup/setup.ts'
 
 /** Whether the checkbox for a fix is selected. If the user has not changed it, the fix's default applies. */
 export const isRepairSelected = ({ choices }: Setup, { id, chosen }: Repair): boolean =>
@@ -10,9 +16,8 @@ export const getIgnoredProblemKey = (machineId: string, about: Finding['about'])
   `${machineId}/${about}`
 
 /** Whether `repair` fixes `finding`. The repair may run on a server other than the one with the problem. */
-const fixesFinding = (machineId: string, finding: Finding, repair: Repair): boolean =>
-  (repair.machineId === machineId && repair.finding === finding.text) ||
-  finding.remedies.some((each) => each.machineId === repair.machineId && each.label === repair.label)
+const fixesFinding = ({ remedies }: Finding, repair: Repair): boolean =>
+  remedies.some((each) => getRepairId(each) === repair.id)
 
 export interface MachineState {
   readonly check: MachineCheck | null
@@ -29,10 +34,10 @@ export function groupCheckResults(setup: Setup, id: string): MachineState {
   const repairs = setup.repairs.filter((each) => each.machineId === id)
   const findings = check?.findings ?? []
   const problems = findings.filter(({ severity }) => severity !== 'fine')
-  const isFixedLocally = (finding: Finding) => repairs.some((each) => fixesFinding(id, finding, each))
+  const isFixedLocally = (finding: Finding) => repairs.some((each) => fixesFinding(finding, each))
   const isFixedOnPeer = (finding: Finding) =>
     setup.repairs.some(
-      (each) => each.machineId !== id && isRepairSelected(setup, each) && fixesFinding(id, finding, each),
+      (each) => each.machineId !== id && isRepairSelected(setup, each) && fixesFinding(finding, each),
     )
   return {
     check,
