@@ -61,6 +61,23 @@ test('nothing overlaps, and no role, node name or image tag is cut off', async (
   }
 })
 
+test('logs show the whole names of global tasks and their nodes', async ({ demo }) => {
+  await demo.page.setViewportSize(WIDE)
+  for (const route of ['nodes/demo-node1', 'services/monitoring_node-exporter']) {
+    await demo.goTo(route)
+    await demo.tab('Logs').click()
+    const name = demo.main.getByRole('region', { name: 'Log lines' }).getByTitle(/node-exporter/)
+    expect.soft(await measureOverflow(name.first()), route).toBe(0)
+    const { cutOff } = await demo.page.evaluate(measureText)
+    expect
+      .soft(
+        cutOff.filter((text) => /^\S*demo-node\d$/.test(text)),
+        route,
+      )
+      .toEqual([])
+  }
+})
+
 test('at 200% zoom, the sidebar collapses and commands are shown whole', async ({ demo }) => {
   const { page, main } = demo
   await page.setViewportSize(ZOOMED)

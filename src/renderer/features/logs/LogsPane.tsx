@@ -1,5 +1,5 @@
 // Shows the logs of a task, service, stack or node, with follow mode, search, filters and download.
-import { Button } from '@mantine/core'
+import { Box, Button } from '@mantine/core'
 import { useHotkeys } from '@mantine/hooks'
 import { IconArrowDown } from '@tabler/icons-react'
 import { useMemo, useRef } from 'react'
@@ -68,10 +68,8 @@ export function LogsPane({ target }: LogsPaneProps) {
   const rows = useMemo(() => (isTail ? view.rows.slice(-MAX_TAIL_ROWS) : view.rows), [isTail, view])
   const hits = useMemo(() => view.hits.map((index) => view.rows[index]?.line.key), [view])
   const hitIndex = hit === null ? -1 : hits.indexOf(hit)
-  const { isMultiService, targetServices, targetName, legend, taskName, colorOf } = useLogLabels(
-    target,
-    stream,
-  )
+  const { isMultiService, targetServices, targetName, legend, taskName, taskNameLength, colorOf } =
+    useLogLabels(target, stream)
   const columns = useLogColumns(target, targetServices, lines)
   const isHit = useMemo(
     () => (isSearch ? (line: DisplayLine) => filter.hits.has(line.key) : null),
@@ -153,7 +151,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               notes={notes}
             />
           )}
-          <div className={classes.main}>
+          <Box className={classes.main} style={{ '--task-name-length': taskNameLength }}>
             <LogHistogram
               lines={lines}
               isHit={isHit}
@@ -209,7 +207,7 @@ export function LogsPane({ target }: LogsPaneProps) {
                 {formatPlural(waiting, 'new line')}
               </Button>
             )}
-          </div>
+          </Box>
         </div>
       )}
     </section>

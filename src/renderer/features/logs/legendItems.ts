@@ -27,19 +27,16 @@ const endedPhases: ReadonlySet<Task['phase']> = new Set(['failed', 'complete', '
 export function taskItems(
   buffer: LogBuffer,
   tasks: ReadonlyMap<string, Task>,
-  hostname: (nodeId: string) => string | undefined,
-  shortName: (name: string) => string = withoutStack,
+  describe: (task: Task) => Pick<LegendItem, 'name' | 'note'>,
 ): readonly LegendItem[] {
   const ids = [...buffer.byTask.keys()].sort((a, b) =>
     byName(tasks.get(a)?.name ?? a, tasks.get(b)?.name ?? b),
   )
   return ids.map((id, index) => {
     const task = tasks.get(id)
-    const nodeId = task?.nodeId ?? null
     return {
       id,
-      name: task === undefined ? shortId(id) : shortName(task.name),
-      note: nodeId === null ? '' : (hostname(nodeId) ?? shortId(nodeId)),
+      ...(task === undefined ? { name: shortId(id), note: '' } : describe(task)),
       lines: buffer.byTask.get(id) ?? 0,
       ended: task === undefined || endedPhases.has(task.phase),
       color: colorOf(index),

@@ -20,36 +20,42 @@ export function useLogLabels(target: LogTarget, stream: LogStream) {
     const currentTasks = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
     return new Map([...stream.tasks, ...currentTasks.map((task) => [task.id, task] as const)])
   }, [stream.tasks, targetServices, tasksByService])
+  const hostnameOf = (id: string | null) => (id === null ? '' : (nodesById.get(id)?.hostname ?? shortId(id)))
+  // The name of a global task ends with its node, which a node's page already shows.
+  const nameOf = ({ name, nodeId, slot }: Task) =>
+    target.kind === 'node' && slot === null ? name.replace(`.${hostnameOf(nodeId)}`, '') : name
+  const describeTask = (task: Task) => {
+    if (target.kind === 'node') return { name: nameOf(task), note: '' }
+    const node = hostnameOf(task.nodeId)
+    return task.slot === null ? { name: node, note: '' } : { name: withoutStack(task.name), note: node }
+  }
   // Do not memoize the legend. Its line counts come from the buffer, which is mutated in place, so a memoized
   // legend would show stale counts.
   const legend = isMultiService
     ? serviceItems(stream.buffer, targetServices)
-    : target.kind === 'node'
-      ? taskItems(
-          stream.buffer,
-          tasksById,
-          () => '',
-          (name) => name,
-        )
-      : taskItems(stream.buffer, tasksById, (id) => nodesById.get(id)?.hostname)
+    : taskItems(stream.buffer, tasksById, describeTask)
   const colors = new Map(legend.map((item) => [item.id, item.color]))
   const isOneStack = new Set(targetServices.map((service) => service.stack)).size <= 1
   const taskName = (id: string) => {
-    const name = tasksById.get(id)?.name
-    if (name === undefined) return shortId(id)
-    return isOneStack ? withoutStack(name) : name
+    const task = tasksById.get(id)
+    if (task === undefined) return shortId(id)
+    return isOneStack ? withoutStack(nameOf(task)) : nameOf(task)
   }
+  const taskNameLength = [...stream.buffer.byTask.keys()].reduce(
+    (max, id) => Math.max(max, taskName(id).length),
+    0,
+  )
   const targetName =
     target.kind === 'task'
       ? tasksById.get(target.id)?.name
       : target.kind === 'stack'
         ? target.id
         : target.kind === 'node'
-          ? (nodesById.get(target.id)?.hostname ?? shortId(target.id))
+          ? hostnameOf(target.id)
           : targetServices.map((service) => service.name).join('+')
   const colorOf = (line: DisplayLine) =>
     colors.get(isMultiService ? line.serviceId : line.taskId) ?? 'var(--sd-line-strong)'
-  return { isMultiService, targetServices, targetName, legend, taskName, colorOf }
+  return { isMultiService, targetServices, targetName, legend, taskName, taskNameLength, colorOf }
 }
 
 const belongsToTarget =
