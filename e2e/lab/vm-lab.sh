@@ -152,6 +152,8 @@ raise_priority() {
 # Runs in its own mount namespace. The kernel needs the C library of its Debian release.
 boot() {
   mount --rbind /dev "$KERNEL/dev"; mount --bind /proc "$KERNEL/proc"; mount --bind "$VM" "$KERNEL/mnt"
+  # The kernel can lose its timer signal on a busy computer, and then idles forever. An extra signal restarts the timer.
+  while sleep 3; do kill -ALRM $$; done &
   exec chroot "$KERNEL" env HOME=/root LD_PRELOAD=/mnt/pad-xsave.so linux.uml mem="${MEMORY:-4096}M" ubd0=/mnt/disk.cow,/mnt/base.img \
     root=/dev/ubda rw init=/init quiet eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
     LAB_SYSTEM="${LAB_SYSTEM:-sid}" lab_nodes="${NODES:-3}" lab_address="$LINK.2"
