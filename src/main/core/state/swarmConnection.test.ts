@@ -241,6 +241,23 @@ test('returns to the saved manager if the fallback cannot read the swarm either'
   expect(inUse()).toBe('saved')
 })
 
+test('replaces a fallback that has left the swarm, but keeps a locked one', async () => {
+  const left = new AppError('swarm.none', 'This node is not part of a swarm.')
+  link.connect()
+  saved().lost()
+  await advance(5)
+  find = async () => ({ ...node2, name: 'node3' })
+  link.requestFailover(new AppError('swarm.locked', 'The swarm is locked.'))
+  await advance(1)
+  expect(inUse()).toBe('node2')
+  link.requestFailover(left)
+  await advance(1)
+  expect(inUse()).toBe('node3')
+  saved().up()
+  link.requestFailover(left)
+  expect(inUse()).toBe('saved')
+})
+
 test('reports "not part of a swarm" as a restart, unless the error persists', async () => {
   const left = new AppError('swarm.none', 'node1 is not part of a swarm.')
   savedError = left

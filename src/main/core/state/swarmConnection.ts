@@ -146,8 +146,13 @@ export class SwarmConnection {
     } else this.#saved.retryNow()
   }
 
-  /** Starts a failover if possible. Call this if the saved manager responds but is restarting or locked. */
+  /** Starts a failover if possible. Call this if the manager in use responds but is restarting or locked. */
   requestFailover(error: AppError): void {
+    if (this.#fallback !== null && mayIndicateRestart(error)) {
+      // The fallback manager may have been demoted or have left the swarm, which does not end its connection.
+      this.#failBack()
+      return this.#onSavedState(this.#saved.state)
+    }
     if (this.#isSavedForced || this.#fallback !== null || this.#search !== null) return
     if (this.#saved.state.state !== 'connected' || !this.#deps.others.couldLead()) return
     this.#setSavedError(error.toData())
