@@ -332,6 +332,20 @@ describe('the cluster feed', () => {
     })
   })
 
+  it('does not present the previous manager’s state as fresh after a switch', async () => {
+    link.connect()
+    await feed.synced(controller.signal)
+    const other = await fakeEngine(bodiesByPath({ ...healthyBodies, '/tasks': [] }))
+    onTestFinished(() => other.close())
+    link.connect()
+    expect(feed.fresh, 'the same manager').toBe(true)
+    const freshness: boolean[] = []
+    feed.onChange(() => void freshness.push(feed.fresh))
+    link.engine = () => other.engine
+    link.connect()
+    expect(freshness).toEqual([false])
+  })
+
   it('keeps the last state during a quorum loss or a possible Docker restart, then drops it', async () => {
     feed.close()
     feed = new ClusterFeed(link, () => {}, { restartMs: 1500 })

@@ -128,11 +128,11 @@ export class SyncRunner {
 
   #onConnectionState(link: LinkState): void {
     const connected = link.state === 'connected'
-    if (!connected) this.#stop()
+    // Stop before the update, or listeners would take the previous manager's state for the new manager's.
+    if (!connected || (this.#controller !== null && this.#deps.connection.engine() !== this.#engine))
+      this.#stop()
     this.#deps.store.update({ link })
-    if (!connected) return
-    if (this.#controller !== null && this.#deps.connection.engine() !== this.#engine) this.#stop()
-    if (this.#controller === null) this.#start()
+    if (connected && this.#controller === null) this.#start()
   }
 
   #start(): void {
