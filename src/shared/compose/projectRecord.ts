@@ -1,0 +1,51 @@
+// The `x-swarmdeck` key of a stack file that was translated from a Compose project. It is part of the file, because
+// older releases drop unknown fields of a source.
+import { z } from 'zod'
+import { adaptChoices, type StackSource } from '../model/swarm/stack.ts'
+import { YamlFile } from '../yaml/yamlFile.ts'
+import { plainOf, valueOf } from '../yaml/yamlNodes.ts'
+
+export const PROJECT_KEY = 'x-swarmdeck'
+/** The image of a service with `build`, until a plan names the image after the build's inputs. */
+export const UNBUILT_IMAGE = 'swarmdeck.invalid/unbuilt'
+/** The ID of the choice whose `text` is the registry for built images. */
+export const REGISTRY_CHOICE = 'registry'
+/** The ID of the choice that includes (`in`) or leaves out (`out`) the implicit override file. */
+export const OVERRIDE_CHOICE = 'override'
+
+/** A `build` section. Variables are not expanded, because their values may be secret. */
+const projectBuild = z.object({
+  /** Relative to the folder of the first Compose file. */
+  context: z.string().default('.'),
+  dockerfile: z.string().default('Dockerfile'),
+  inline: z.string().optional(),
+  target: z.string().optional(),
+  /** `NAME=value`, or `NAME` to pass the variable of that name. */
+  args: z.array(z.string()).default([]),
+})
+export type ProjectBuild = z.infer<typeof projectBuild>
+
+const projectRecord = z.object({
+  /** `files` means that they were uploaded or pasted. */
+  origin: z.enum(['folder', 'git', 'files', 'conversion']),
+  /** The Compose files that were read, including an override file that was left out. */
+  files: z.array(z.string()).default([]),
+  /** True if the translation is for a Docker Engine on the computer that has the folder. */
+  local: z.stringbool().default(false),
+  /** Only the choices that the user made. */
+  choices: adaptChoices.default({}),
+  /** By service. */
+  builds: z.record(z.string(), projectBuild).default({}),
+})
+export type ProjectRecord = z.infer<typeof projectRecord>
+
+/** Returns null for an ordinary stack file. */
+export function readProjectRecord({
+  files,
+  compose,
+}: Pick<StackSource, 'files' | 'compose'>): ProjectRecord | null {
+  const file = files.find(({ path }) => path === compose[0])
+  if (file?.text.includes(PROJECT_KEY) !== true) return null
+  const { root } = new YamlFile(file.path, file.text)
+  return root === null ? null : (projectRecord.safeParse(plainOf(valueOf(root, PROJECT_KEY))).data ?? null)
+}
