@@ -56,7 +56,6 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'preview of node.openPort': 'input.invalid',
   'preview of compose.up': 'host.noShell',
   'standalone.readProject': 'engine.notFound',
-  'preview of compose.restore': 'host.noShell',
   'preview of compose.down': 'host.noShell',
   'preview of config.remove': 'object.inUse',
   'preview of network.remove': 'object.inUse',

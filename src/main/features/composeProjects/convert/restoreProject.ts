@@ -85,18 +85,19 @@ export async function findRestartLogin(
 }
 
 async function prepare(action: RestoreAction, { tools, signal }: ActionContext) {
-  const { hostname } = getProjectNode(await tools.clusterState(signal), action.node)
+  getProjectNode(await tools.clusterState(signal), action.node)
   const host = await tools.nodeHost(action.node, signal)
   const compose = await findCompose(await host.engine(signal), host, tools.socket, signal)
   const cli = await findRestartLogin(host, compose, action, signal)
   if (cli instanceof AppError) throw cli
-  return { hostname, host, cli }
+  return { host, cli }
 }
 
 export const restoreProject = defineAction<'compose.restore', ProjectTools>({
-  preview: async (action, context) => ({
+  // Viewers may call a preview, so it must not run Compose: its success would reveal the contents of `.env`.
+  preview: async (action, { tools, signal }) => ({
     title: `Return ${action.project} to Compose?`,
-    intro: `The stack will be removed, without its volumes. Compose will start ${action.project} from ${action.folder}, with the data on ${(await prepare(action, context)).hostname}. Later edits, and data that has moved elsewhere, will not carry over.`,
+    intro: `The stack will be removed, without its volumes. Compose will start ${action.project} from ${action.folder}, with the data on ${getProjectNode(await tools.clusterState(signal), action.node).hostname}. Later edits, and data that has moved elsewhere, will not carry over.`,
     consequences: [],
     commands: commandLine(action),
     confirm: 'Return to Compose',
