@@ -16,9 +16,10 @@ import { readRepository } from '../files/readRepository.ts'
 import { isSecretValue, type SecretAccess } from '../plan/compareSecretValue.ts'
 import { readLiveSwarm, type LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
-import { planSource, type PlanRequest, type PlanContext } from '../plan/planFromFiles.ts'
+import { planSource } from '../plan/planFromFiles.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { collectFingerprints } from '../stackTools.ts'
+import type { PlanContext, PlanRequest } from '../plan/planningPhases.ts'
 
 /** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
 export const hasStackServices = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>

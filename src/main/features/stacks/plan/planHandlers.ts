@@ -18,7 +18,7 @@ import {
   markInheritedVariables,
 } from '../revisions/inheritedVariables.ts'
 import { getRevision, planRevision, getRevisionSource } from '../revisions/planRollback.ts'
-import { invalidFilesError, planSource, type PlanContext } from './planFromFiles.ts'
+import { invalidFilesError, planSource } from './planFromFiles.ts'
 import type { BranchChanges } from '../autoDeploy/branchChanges.ts'
 import {
   getTrackedLocation,
@@ -40,6 +40,7 @@ import { planServiceStorage } from '../storageNode/planServiceStorage.ts'
 import { WakeableTimer } from '../../../core/jobs/wakeableTimer.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { PrepareReplacement } from './replacement.ts'
+import type { PlanContext } from './planningPhases.ts'
 
 interface PlanHandlerDeps {
   readonly clusters: Clusters

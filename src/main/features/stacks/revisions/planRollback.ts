@@ -3,11 +3,12 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { hasAllValues, withInheritedVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
-import { planSource, type PlanContext } from '../plan/planFromFiles.ts'
+import { planSource } from '../plan/planFromFiles.ts'
 import { recoverValues } from './recoverValues.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanContext } from '../plan/planningPhases.ts'
 
 export interface PlanRevisionOptions {
   readonly connectionId: string

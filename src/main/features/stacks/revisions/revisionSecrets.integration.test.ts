@@ -12,12 +12,13 @@ import { assertUnchanged } from '../deploy/applyService.ts'
 import { PendingPlans, type PendingPlan } from '../plan/pendingPlans.ts'
 import { parseLiveService, readLiveSwarm } from '../plan/readLiveSwarm.ts'
 import { planRevision } from './planRollback.ts'
-import { planSource, type PlanContext } from '../plan/planFromFiles.ts'
+import { planSource } from '../plan/planFromFiles.ts'
 import { recordDeploy } from '../deploy/recordDeploy.ts'
 import { revisionTable } from './revisionTable.ts'
 import { matchesFingerprint } from './secretFingerprints.ts'
 import { createFingerprintStore, createVariableStore } from '../stackTools.ts'
 import { localHistory } from '../../../../testing/actions/actionDepsFixture.ts'
+import type { PlanContext } from '../plan/planningPhases.ts'
 
 const { signal } = new AbortController()
 const cleanups: Array<() => unknown> = []

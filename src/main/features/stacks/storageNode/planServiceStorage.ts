@@ -7,9 +7,9 @@ import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { draftToSpec, loadSpecNames } from '../../services/index.ts'
 import { lookUpImages } from '../plan/lookUpImages.ts'
-import type { PlanContext } from '../plan/planFromFiles.ts'
 import { chooseStorageNodes } from './chooseStorageNodes.ts'
 import { constraintsOf } from './storageGroups.ts'
+import type { PlanContext } from '../plan/planningPhases.ts'
 
 export async function planServiceStorage(
   { engine, state, logins, stacks }: PlanContext,

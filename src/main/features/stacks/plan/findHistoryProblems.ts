@@ -1,0 +1,77 @@
+// Compares the files of a deploy with the stack's earlier revisions.
+import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { getSavedVariables } from '../revisions/inheritedVariables.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
+import { findRecreatedSecrets } from '../revisions/recreatedSecrets.ts'
+import { findReplacedBuilds } from '../revisions/revisionImages.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import type { StackTools } from '../stackTools.ts'
+import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
+import type { Planning } from './planningPhases.ts'
+
+export function findHistoryProblems(
+  source: StackSource,
+  { request: { rollbackTarget }, newest, history, stacks }: Planning,
+): PlanFinding[] {
+  return [
+    ...findHistoryGaps(newest, source),
+    ...(rollbackTarget === undefined
+      ? findOutdatedFiles(source, history, stacks)
+      : [...findReplacedBuilds(rollbackTarget, history), ...findRecreatedSecrets(rollbackTarget, history)]),
+  ]
+}
+
+function findHistoryGaps(newest: StackRevision | undefined, source: StackSource): PlanFinding[] {
+  const warning = { severity: 'warning', item: null, place: null } as const
+  const findings: PlanFinding[] = []
+  if (newest?.filesUnavailable)
+    findings.push({
+      ...warning,
+      code: 'plan.filesUnavailable',
+      message: describeUnavailableFiles(newest),
+      hint: 'This deploy may revert the changes of that revision.',
+    })
+  if (newest?.git !== undefined && source.git === undefined)
+    findings.push({
+      ...warning,
+      code: 'plan.gitUnlinked',
+      message: `This deploy ends the link from ${newest.stack} to its Git repository, so new commits will not be deployed.`,
+      hint: `To keep the link, commit the change instead. To restore it later, roll back to revision ${newest.number}.`,
+    })
+  return findings
+}
+
+/** Warns if the files were just rolled back, or if they match an older revision and would undo newer changes. */
+function findOutdatedFiles(
+  source: StackSource,
+  history: readonly StoredRevision[],
+  { variables }: StackTools,
+): PlanFinding[] {
+  const [newest, ...older] = history
+  const key = (stackSource: StackSource): string =>
+    stableStringify([
+      stackSource.compose,
+      stackSource.profiles,
+      [...stackSource.files].sort((a, b) => (a.path < b.path ? -1 : 1)).map(({ path, text }) => [path, text]),
+    ])
+  if (newest === undefined) return []
+  if (key(newest.document.source) === key(source)) {
+    const { number, outcome, detail } = newest.revision
+    const env = getSavedVariables(newest, variables)
+    if (outcome !== 'rolledBack' || stableStringify(env) !== stableStringify(source.env)) return []
+    const message = `These files were deployed as revision ${number}, which was rolled back.`
+    return [{ severity: 'warning', code: 'plan.rolledBack', message, hint: detail, item: null, place: null }]
+  }
+  const matchingRevision = older.find(({ document }) => key(document.source) === key(source))
+  if (matchingRevision === undefined) return []
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.olderFile',
+      message: `These files match an older revision (${matchingRevision.revision.number}). The latest revision is ${newest.revision.number}.`,
+      hint: 'Deploy these files only if you want to roll back.',
+      item: null,
+      place: null,
+    },
+  ]
+}

@@ -1,0 +1,181 @@
+// The phases of a plan that read the deployed stack and edit its files, before the two are compared.
+import type { StackPlan, StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
+import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { LostVariables } from '../revisions/inheritedVariables.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
+import { createFingerprint, toFileKey } from '../revisions/secretFingerprints.ts'
+import { collectFingerprints, type StackTools } from '../stackTools.ts'
+import { readLiveSwarm } from './readLiveSwarm.ts'
+import type { Connection } from '../../../../shared/model/connection.ts'
+import { isSecretValue } from './compareSecretValue.ts'
+import { isSecretFileUnchanged } from './isSecretFileUnchanged.ts'
+import {
+  keepRotatedSecrets,
+  listUsedSecrets,
+  readSecretFile,
+  withLatestRequest,
+  type SecretBaseline,
+} from './keepRotatedSecrets.ts'
+import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
+import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
+import type { NodeQuery } from './inspectNodes.ts'
+import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import { pinStack } from '../storageNode/pinStack.ts'
+import type { Replacement } from './replacement.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+
+export interface PlanRequest {
+  readonly connectionId: string
+  readonly stack: string
+  readonly source: StackSource
+  /** Variables from an earlier revision whose saved values are no longer available. */
+  readonly lost?: LostVariables | null
+  /** If set, rotated secrets stay in use unless the files have changed them. */
+  readonly secretBaseline?: SecretBaseline | undefined
+  /** See the contract of `stacks.plan`. Requires `connection`. */
+  readonly versionObjects?: boolean | undefined
+  readonly connection?: Pick<Connection, 'name' | 'readOnly'>
+  /** Whether the deploy may create missing host folders. */
+  readonly createFolders?: boolean
+  readonly prune: boolean
+  readonly resolveImage: StackPlan['resolveImage']
+  readonly keepImages?: boolean | undefined
+  /**
+   * The revision to roll back to, if this is a rollback. The plan then uses that revision's exact images and
+   * does not warn about outdated files.
+   */
+  readonly rollbackTarget?: StoredRevision
+  /** True for automatic deploys, which skip unchanged services. */
+  readonly isUnattended?: boolean
+  readonly renewCredentials?: boolean | undefined
+  /** See the contract of `stacks.plan`. */
+  readonly prepareStorage?: boolean | undefined
+  readonly storageNodes?: StorageChoices | undefined
+  readonly replacedProject?: ProjectOnNode | undefined
+  readonly replacement?: Replacement | undefined
+}
+
+export interface PlanContext {
+  readonly engine: Engine
+  /** The cluster state, which must have finished loading. */
+  readonly state: ClusterState
+  readonly logins: RegistryAuthProvider
+  readonly stacks: StackTools
+}
+
+export type Planning = Awaited<ReturnType<typeof startPlanning>>
+
+/** Reads the swarm and the stack's history once, for all phases. */
+export async function startPlanning(
+  context: PlanContext,
+  request: PlanRequest,
+  file: ComposeFile,
+  signal: AbortSignal,
+) {
+  const { engine, state, stacks } = context
+  const { connectionId, stack, replacedProject } = request
+  const configs = Object.entries(file.configs).map(([key, config]) => engineName(stack, key, config))
+  const [live] = await Promise.all([
+    readLiveSwarm(engine, signal, { configs }),
+    stacks.history.sync(connectionId, stack, signal),
+  ])
+  const allRevisions = stacks.revisions.listAll(state.info?.swarmId ?? '', stack)
+  const history = allRevisions.filter(({ revision }) => !revision.filesUnavailable)
+  return {
+    ...context,
+    request,
+    signal,
+    /** The files as they were requested, with the values of their secrets. */
+    file,
+    live,
+    history,
+    newest: allRevisions[0]?.revision,
+    fingerprints: collectFingerprints(history, stacks.marks),
+    previousSources: history.map(({ revision, document }) => ({
+      ...document.source,
+      kept: [...document.secretFiles],
+      env: { ...stacks.variables.getKnown(revision.id) },
+    })),
+    imageCache: new Map<string, LookedUpImage>(),
+    inspect: (query: NodeQuery) => stacks.nodes(connectionId, stack, { ...query, replacedProject }, signal),
+  }
+}
+
+/** Keeps rotated secrets in use, and gives changed secrets and configs a new name. */
+export async function chooseObjectVersions(planning: Planning, source: StackSource) {
+  const { engine, stacks, request, file, live, history, fingerprints, signal } = planning
+  const { stack, connection, secretBaseline } = request
+  const access = { engine, isReadOnly: connection?.readOnly === true }
+  const values = Object.keys(file.secrets).flatMap((key) => readSecretFile(file, key) ?? [])
+  const kept =
+    secretBaseline &&
+    (await keepRotatedSecrets(source, {
+      ...secretBaseline,
+      stack,
+      file,
+      live,
+      history,
+      hasValue: (secret, data) => isSecretValue(access, fingerprints, secret, data, signal),
+      hadValue: (version, data) =>
+        isSecretFileUnchanged(version, data, { history, marks: stacks.marks, live, values }),
+    }))
+  const versioned =
+    request.versionObjects && connection
+      ? await versionConfigsAndSecrets(engine, connection, stack, kept?.source ?? source, live, signal)
+      : undefined
+  return {
+    source: versioned?.source ?? kept?.source ?? source,
+    findings: kept?.findings ?? [],
+    requested: kept?.requested,
+    matchingIds: versioned?.matchingIds,
+  }
+}
+
+export function pinData(planning: Planning, source: StackSource) {
+  const { engine, state, logins, stacks, request, file, live, imageCache, inspect, signal } = planning
+  const { connectionId, stack, storageNodes: choices = {} } = request
+  return pinStack(
+    { stack, source, file, live, lastSource: planning.previousSources[0], choices },
+    {
+      state,
+      prunedStack: request.prune ? stack : undefined,
+      readFreeDisk: () => stacks.freeDisk(connectionId, signal),
+      inspect,
+      lookUpImages: (images) =>
+        lookUpImages(engine, request.resolveImage === 'never' ? [] : images, logins, signal, imageCache),
+    },
+  )
+}
+
+/**
+ * Returns the files to store. Secret values remain only in the plan's Docker requests.
+ * @param requestedNames the names that the files gave their secrets, by key, if rotated versions replaced them
+ */
+export function removeSecretValues(
+  { request, history, file: original }: Planning,
+  edited: StackSource,
+  file: ComposeFile,
+  requestedNames: ReadonlyMap<string, string> | undefined,
+) {
+  const requested = [...listUsedSecrets(file, request.stack)].map(([key, name]) => ({
+    name: requestedNames?.get(key) ?? name,
+    data: readSecretFile(original, key),
+  }))
+  const names = requested.map(({ name }) => name)
+  const author = request.secretBaseline?.author
+  const source = {
+    ...(request.rollbackTarget ? withLatestRequest(edited, history) : edited),
+    ...(author !== undefined && names.length > 0 && { requestedSecrets: { author, names } }),
+  }
+  const fingerprints = requested.flatMap(({ name, data }) =>
+    data ? [[toFileKey(name), createFingerprint(data)] as const] : [],
+  )
+  return {
+    source: toStoredSource(source, file),
+    fileFingerprints: author === undefined ? undefined : Object.fromEntries(fingerprints),
+  }
+}
