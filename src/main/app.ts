@@ -22,12 +22,7 @@ import { isolateDemo } from './demoIsolation.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature, createEndFailuresFeature } from './features/alerts/index.ts'
 import { createAlwaysOnFeature, type TransferSource } from './features/alwaysOnHost/index.ts'
-import {
-  copyImage,
-  createAppsFeature,
-  recordInterruptedBuilds,
-  type ReceiveWebhook,
-} from './features/apps/index.ts'
+import { createAppsFeature, recordInterruptedBuilds, type ReceiveWebhook } from './features/apps/index.ts'
 import { createAutomationFeature, openDemoRules, ruleTransfer } from './features/automation/index.ts'
 import { createBackupsFeature, getFreeDiskBytes } from './features/backups/index.ts'
 import { createClusterFeature, findStaleAddress } from './features/cluster/index.ts'
@@ -36,7 +31,7 @@ import { createDatabasesFeature } from './features/databases/index.ts'
 import { createDraftsFeature } from './features/drafts/index.ts'
 import { createExposureFeature } from './features/exposureReview/index.ts'
 import { createForwardsFeature } from './features/portForwarding/index.ts'
-import { createImagesFeature, measurePrune } from './features/images/index.ts'
+import { createImagesFeature, measurePrune, copyImage } from './features/images/index.ts'
 import { createLogsFeature } from './features/logs/index.ts'
 import { createMetricsFeature } from './features/metrics/index.ts'
 import { createNetworksFeature } from './features/networks/index.ts'

@@ -20,3 +20,8 @@ export const listRepoDigests = (image: ImageIdentity): readonly string[] =>
   isInContainerdStore(image)
     ? [...new Set([...image.digests, ...image.tags.map((tag) => `${repositoryOf(tag)}@${image.id}`)])]
     : image.digests
+
+/** Docker lists Docker Hub images without the registry prefix. */
+export const toFamiliarName = (reference: string): string =>
+  reference.replace(/^docker\.io\/(?:library\/)?/, '')
+export const toFamiliarRepository = (reference: string): string => repositoryOf(toFamiliarName(reference))

@@ -12,10 +12,6 @@ import { z } from 'zod'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
-/** Must be the same on every node, because it is part of the image name. */
-export const TUNNEL_PORT = 47_271
-export const TUNNEL_ADDRESS = `127.0.0.1:${TUNNEL_PORT}`
-
 export interface ImageRegistry {
   /** Every push and pull requires these credentials, because any user on a node can reach the SSH tunnel. */
   readonly login: { readonly username: string; readonly password: string }

@@ -2,12 +2,7 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readAppAddress, basicAuthKey, getProxyNetwork } from '../../../shared/apps/appAddress.ts'
-import {
-  imageLabelPrefix,
-  readAppRecord,
-  toAppRecordLabel,
-  type AppRecord,
-} from '../../../shared/apps/appStateLabels.ts'
+import { readAppRecord, toAppRecordLabel, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/apps/app.ts'
 import { serviceDraft } from '../../../shared/services/serviceSpec.ts'
@@ -25,17 +20,11 @@ import {
   type Proxy,
   type Route,
 } from '../../core/proxy/traefikLabels.ts'
-import { localImageName } from './images/distributeImage.ts'
 import { LOG_LIMIT } from '../../../shared/services/logLimit.ts'
+import { localImageName, versionLabelKey } from '../../../shared/apps/localImages.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 
-/**
- * The label that marks a node as having a version's image. The app's tasks are constrained to such nodes.
- * Each commit has its own key. With one shared key, a new version would overwrite the value, and Docker would
- * stop the old version's tasks.
- */
-export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
 const versionConstraint = (app: string, commit: string): string =>
   `node.labels.${versionLabelKey(app, commit)}==1`
 export const isVersionConstraint = (app: string, constraint: string): boolean =>

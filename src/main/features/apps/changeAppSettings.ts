@@ -25,10 +25,10 @@ import { describeNetworkChanges } from './appNetworks.ts'
 import { skipMountChecks, createSingleNodeWarning } from './appVolumes.ts'
 import { hasCanary, canaryConflictError } from './canary/canary.ts'
 import { withoutWeight } from './canary/canarySpec.ts'
-import { chooseBuildNode } from './build/chooseBuildNode.ts'
 import { toHtpasswdEntry, resolveAppResources } from './deploy/resolveAppResources.ts'
 import { certificateRetryLabel } from './proxy/certificateRetrier.ts'
 import type { AppTools } from './appTools.ts'
+import { chooseBuildNode } from '../images/index.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 

@@ -49,7 +49,6 @@ export {
 } from './appSpec.ts'
 export { hasCanary, findService, canaryConflictError } from './canary/canary.ts'
 export { createBuildSecretStore } from './build/buildSecrets.ts'
-export { copyImage, localImageName } from './images/distributeImage.ts'
 export { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
 export { detectImageCapabilities } from './healthCheckSupport.ts'
 export { recordInterruptedBuilds } from './build/recordBuild.ts'

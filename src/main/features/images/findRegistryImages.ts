@@ -4,8 +4,8 @@ import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { isInContainerdStore, listRepoDigests, type ImageIdentity } from '../../core/images/repoDigests.ts'
 import { resolveImage } from '../../core/images/resolveImage.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import { TUNNEL_ADDRESS } from '../../core/store/imageRegistry.ts'
 import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import { TUNNEL_ADDRESS } from '../../../shared/apps/localImages.ts'
 
 const CONCURRENCY = 4
 const LOOKUP_TIMEOUT_MS = 10_000

@@ -33,7 +33,18 @@ export {
   type BuildContext,
 } from './buildContext.ts'
 export { buildDockerfile } from './buildImage.ts'
-export { pushImage } from './buildStream.ts'
+export { chooseBuildNode, type Builder } from './chooseBuildNode.ts'
+export {
+  checkRegistry,
+  copyImage,
+  describeDistribution,
+  distributeOverSsh,
+  imageName,
+  pushToRegistry,
+  type DistributionResult,
+} from './distribution/distributeImage.ts'
+export { listImageDigests } from './distribution/imageDelivery.ts'
+export { pruneLocalImages, type RetainedImages } from './distribution/pruneLocalImages.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
 export { ExpiringStore } from './expiringStore.ts'
 export { measurePrune } from './pruneNodes.ts'

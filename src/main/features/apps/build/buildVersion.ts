@@ -6,21 +6,21 @@ import type { Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectImage, tagImage } from '../../../core/docker/api/images.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
-import { buildDockerfile } from '../../images/index.ts'
-import { streamOutput } from '../../../core/actions/streamOutput.ts'
-import { versionLabelKey } from '../appSpec.ts'
-import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
-import { detectImageCapabilities, type ImageCapabilities } from '../healthCheckSupport.ts'
-import { prepareBuildContext } from './inspectSource.ts'
-import type { DeployPlan } from '../deploy/planDeploy.ts'
 import {
+  buildDockerfile,
   checkRegistry,
   pushToRegistry,
   describeDistribution,
   distributeOverSsh,
   type DistributionResult,
-} from '../images/distributeImage.ts'
+} from '../../images/index.ts'
+import { streamOutput } from '../../../core/actions/streamOutput.ts'
+import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
+import { detectImageCapabilities, type ImageCapabilities } from '../healthCheckSupport.ts'
+import { prepareBuildContext } from './inspectSource.ts'
+import type { DeployPlan } from '../deploy/planDeploy.ts'
 import type { AppTools } from '../appTools.ts'
+import { versionLabelKey } from '../../../../shared/apps/localImages.ts'
 
 export interface BuiltVersion {
   /** The image reference, pinned by digest. */

@@ -14,14 +14,13 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { findPortConflicts, listPublishedPorts } from '../../services/index.ts'
 import { variablesOf, type AppResources, type DeployApp } from '../appSpec.ts'
-import { chooseBuildNode, type Builder } from '../build/chooseBuildNode.ts'
 import { resolveAppResources } from './resolveAppResources.ts'
 import { folderOf } from '../build/inspectSource.ts'
 import { inheritedLabels } from '../previewEnvironments/inheritedSettings.ts'
 import { detectAppData } from '../detectors/persistentData.ts'
 import { getDefaultRegistry } from '../registry/builtInRegistry.ts'
-import { imageName } from '../images/distributeImage.ts'
 import type { AppTools } from '../appTools.ts'
+import { chooseBuildNode, type Builder, imageName } from '../../images/index.ts'
 
 export interface DeployPlan {
   /** The deploy action, with defaults filled in for a new app. */

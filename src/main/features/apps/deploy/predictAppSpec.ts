@@ -11,10 +11,10 @@ import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { toSpecChange } from '../../services/index.ts'
-import { localImageName } from '../images/distributeImage.ts'
 import { chooseBuilder } from './planDeploy.ts'
 import { restrictToPlatform } from './serviceSpecForVersion.ts'
 import { skipMountChecks } from '../appVolumes.ts'
+import { localImageName } from '../../../../shared/apps/localImages.ts'
 
 type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 

@@ -5,8 +5,8 @@ import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
-import { versionLabelKey } from '../appSpec.ts'
 import { switchAppVersion } from './switchAppVersion.ts'
+import { versionLabelKey } from '../../../../shared/apps/localImages.ts'
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())

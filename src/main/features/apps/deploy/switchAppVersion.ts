@@ -14,9 +14,9 @@ import { isNotFound } from '../../../core/docker/notFound.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { describeUpdateOrder, withVersion } from '../appSpec.ts'
 import { hasCanary, findBuiltVersion, canaryConflictError } from '../canary/canary.ts'
-import { localImageName } from '../images/distributeImage.ts'
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from '../autoDeploy/skippedCommit.ts'
 import type { AppTools } from '../appTools.ts'
+import { localImageName } from '../../../../shared/apps/localImages.ts'
 
 /** This timeout is short to keep rollbacks fast. A node that times out is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000

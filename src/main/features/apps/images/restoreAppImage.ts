@@ -9,12 +9,12 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
 import { imageOf, type RawSpec } from '../../../core/state/read/rawService.ts'
-import { variablesOf, versionLabelKey, withRecord, withVersion } from '../appSpec.ts'
+import { variablesOf, withRecord, withVersion } from '../appSpec.ts'
 import type { AppTools } from '../appTools.ts'
-import { chooseBuildNode } from '../build/chooseBuildNode.ts'
 import { toBuildFields } from '../autoDeploy/deployLatestCommit.ts'
-import { distributeOverSsh, localImageName } from './distributeImage.ts'
 import { planDeploy } from '../deploy/planDeploy.ts'
+import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { chooseBuildNode, distributeOverSsh } from '../../images/index.ts'
 
 interface RestoredApp {
   readonly spec: RawSpec

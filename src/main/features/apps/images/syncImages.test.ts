@@ -4,10 +4,9 @@ import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { byId, nodeOf, serviceOf } from '../../../../testing/services/swarmFixtures.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
-import { versionLabelKey } from '../appSpec.ts'
-import { localImageName } from './distributeImage.ts'
 import { syncImages } from './syncImages.ts'
 import { forEachPeriodically } from '../canary/monitorCanaries.ts'
+import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
 
 afterEach(() => void vi.useRealTimers())
 

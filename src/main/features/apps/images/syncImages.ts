@@ -9,9 +9,8 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { Log } from '../../../core/deps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { versionLabelKey } from '../appSpec.ts'
-import { copyImage, localImageName } from './distributeImage.ts'
-import { listImageDigests } from './imageDelivery.ts'
+import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { copyImage, listImageDigests } from '../../images/index.ts'
 
 const CONCURRENCY = 4
 const LIST_TIMEOUT_MS = 15_000

@@ -14,9 +14,9 @@ import { toFamiliarImage } from '../../../core/docker/imageReference.ts'
 import { inspectImage, readImageArchive } from '../../../core/docker/api/images.ts'
 import { isInContainerdStore, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
-import { localImageName } from '../../apps/index.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
 import { containerField } from './readSwarm.ts'
+import { localImageName } from '../../../../shared/apps/localImages.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
 const EXPORT_TIMEOUT_MS = 2 * 60 * 60_000

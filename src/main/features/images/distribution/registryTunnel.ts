@@ -5,8 +5,9 @@ import { formatTimeout } from '../../../core/jobs/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { TUNNEL_ADDRESS, TUNNEL_PORT, type ImageRegistry } from '../../../core/store/imageRegistry.ts'
+import { type ImageRegistry } from '../../../core/store/imageRegistry.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
+import { TUNNEL_PORT, TUNNEL_ADDRESS } from '../../../../shared/apps/localImages.ts'
 
 /** Retry interval while another transfer is using the node's tunnel port. */
 const PORT_RETRY_INTERVAL_MS = 2000

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { NodeMetrics } from '../../../../shared/model/metrics.ts'
-import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { chooseBuildNode, type BuilderCriteria } from './chooseBuildNode.ts'
 
 const nodes = [

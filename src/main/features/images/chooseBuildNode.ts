@@ -1,6 +1,6 @@
-import { AppError } from '../../../../shared/errors.ts'
-import type { NodeMetrics } from '../../../../shared/model/metrics.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 
 export interface BuilderCriteria {
   /** The ID or hostname of the build node that the user chose. If empty, Swarmdeck chooses a node. */

@@ -7,15 +7,14 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { pushImage } from '../../images/index.ts'
+import { pushImage } from '../buildStream.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { changeNode } from '../../nodes/index.ts'
 import { checkCredentials, decodeRegistryAuth } from '../../registries/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { TUNNEL_ADDRESS } from '../../../core/store/imageRegistry.ts'
 import { ImageDelivery, pushToSwarmdeck, summarizeError } from './imageDelivery.ts'
+import { localImageName } from '../../../../shared/apps/localImages.ts'
 
-export const localImageName = (app: string): string => `${TUNNEL_ADDRESS}/${app}`
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>
   registry === '' ? localImageName(app) : `${registry}/${app}`

@@ -16,7 +16,7 @@ import { isInContainerdStore, listRepoDigests, repositoryOf } from '../../../cor
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import type { ImageRegistry } from '../../../core/store/imageRegistry.ts'
 import { describeRoute, openTransfer } from '../../../core/transfer/transfer.ts'
-import { pushImage } from '../../images/index.ts'
+import { pushImage } from '../buildStream.ts'
 import { withRegistryTunnel } from './registryTunnel.ts'
 
 /** A direct copy sends every layer, so a change that is this small goes through Swarmdeck. */
