@@ -2,11 +2,12 @@
 import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import type { StackFile } from '../../../../../shared/model/swarm/stack.ts'
+import { capitalize } from '../../../../../shared/text/strings.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
-import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, definitionsOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import {
   list,
@@ -82,6 +83,16 @@ function pathInBuild({ stack, service }: RuleContext, projectPath: string): stri
   return projectPath.startsWith(`${context}/`) ? projectPath.slice(`${context}/`.length) : null
 }
 
+interface RelativeBind extends Mount {
+  /** The source without `./` and a trailing slash. */
+  readonly path: string
+  readonly projectPath: string
+  readonly files: readonly StackFile[]
+  readonly isOneFile: boolean
+  /** The path in the service's build context, or null. */
+  readonly inBuild: string | null
+}
+
 /** Returns the mount's replacement. An empty list removes the mount. */
 export function adaptRelativeBind(
   context: RuleContext,
@@ -89,47 +100,44 @@ export function adaptRelativeBind(
   index: number,
   mount: Mount,
 ): readonly unknown[] {
-  const { source, target } = mount
-  const path = source.replace(/^(\.\/)+/, '').replace(/\/$/, '') || '.'
+  const bind = inspectBind(context, mount)
+  const choice = proposeReplacement(context, item, index, bind)
+  return choice.on ? replaceBind(context, item, bind, choice) : [item]
+}
+
+function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
+  const path = mount.source.replace(/^(\.\/)+/, '').replace(/\/$/, '') || '.'
   const projectPath = toProjectPath(context, path)
-  const mountedFiles = filesIn(context, projectPath)
-  const isOneFile = mountedFiles.some((file) => file.path === projectPath)
-  const inBuild = path.startsWith('~') || hasDriveLetter(source) ? null : pathInBuild(context, projectPath)
-  const isCode =
-    inBuild !== null &&
-    ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
-    !configFilePattern.test(inBuild)
-  const previousConversion = context.stack.mounted.get(path)
-  const isReadOnly =
-    mount.readOnly ||
-    (!writableFilePattern.test(path) &&
-      (configFilePattern.test(path) || (isOneFile && areSecrets(mountedFiles)))) ||
-    (!isOneFile &&
-      ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
-      mountedFiles.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
-  const canUseConfigs = canStoreInSwarm(context, mountedFiles)
-  const objectsLabel = describeFileObjects(mountedFiles)
-  const options = [
-    ...(inBuild !== null ? [{ id: 'out', label: 'Remove the mount (the files are in the image)' }] : []),
-    ...(canUseConfigs
-      ? [
-          {
-            id: 'configs',
-            label: `${objectsLabel.charAt(0).toUpperCase()}${objectsLabel.slice(1)} mounted in every task`,
-          },
-        ]
-      : []),
-    {
-      id: 'local',
-      label: mountedFiles.length > 0 ? 'A volume with these files' : 'An empty volume on each node',
-    },
-    ...shareChoices(context),
-    { id: 'bind', label: 'A folder on the node' },
-  ]
-  const defaultOption =
-    canUseConfigs && isReadOnly ? 'configs' : isOneFile || /\.[a-z]{1,5}$/.test(path) ? 'bind' : 'local'
-  const option = isCode ? 'out' : (previousConversion?.way ?? defaultOption)
-  const choice = context.propose({
+  const files = filesIn(context, projectPath)
+  const isOneFile = files.some((file) => file.path === projectPath)
+  const inBuild = path.startsWith('~') || hasDriveLetter(path) ? null : pathInBuild(context, projectPath)
+  return { ...mount, path, projectPath, files, isOneFile, inBuild }
+}
+
+const isCode = ({ inBuild, target }: RelativeBind): boolean =>
+  inBuild !== null &&
+  ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
+  !configFilePattern.test(inBuild)
+
+const isOnlyRead = ({ readOnly, path, target, files, isOneFile }: RelativeBind): boolean =>
+  readOnly ||
+  (!writableFilePattern.test(path) && (configFilePattern.test(path) || (isOneFile && areSecrets(files)))) ||
+  (!isOneFile &&
+    ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
+    files.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
+
+function chooseDefaultWay(context: RuleContext, bind: RelativeBind): string {
+  if (isCode(bind)) return 'out'
+  const previous = context.stack.mounted.get(bind.path)?.way
+  if (previous) return previous
+  if (canStoreInSwarm(context, bind.files) && isOnlyRead(bind)) return 'configs'
+  return bind.isOneFile || /\.[a-z]{1,5}$/.test(bind.path) ? 'bind' : 'local'
+}
+
+function proposeReplacement(context: RuleContext, item: unknown, index: number, bind: RelativeBind): Choice {
+  const { source, files, inBuild } = bind
+  const objectsLabel = describeFileObjects(files)
+  return context.propose({
     key: 'volumes',
     idSuffix: `volumes.${index}`,
     effect: 'asked',
@@ -149,56 +157,67 @@ export function adaptRelativeBind(
         ? bindHint(selected.way, objectsLabel)
         : `Copy the service’s files to the share. ${passwordHint(savedShare)}`.trim()
     },
-    ways: options,
-    way: option,
+    ways: [
+      ...(inBuild !== null ? [{ id: 'out', label: 'Remove the mount (the files are in the image)' }] : []),
+      ...(canStoreInSwarm(context, files)
+        ? [{ id: 'configs', label: `${capitalize(objectsLabel)} mounted in every task` }]
+        : []),
+      { id: 'local', label: files.length > 0 ? 'A volume with these files' : 'An empty volume on each node' },
+      ...shareChoices(context),
+      { id: 'bind', label: 'A folder on the node' },
+    ],
+    way: chooseDefaultWay(context, bind),
     text: '',
     textFor: ['nfs', 'cifs', 'bind'],
     at: item,
   })
-  if (!choice.on) return [item]
+}
+
+function replaceBind(
+  context: RuleContext,
+  item: unknown,
+  bind: RelativeBind,
+  { way, text }: Choice,
+): readonly unknown[] {
+  const { path, projectPath, target, options } = bind
+  const { mounted, stack } = context.stack
   // The mount is removed because this service's image contains the files. Do not save this choice for other
   // services that mount the path, because their images may lack the files.
-  if (choice.way === 'out') return []
-  if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
-  const enteredText = (choice.text ?? '').trim()
-  // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
-  const isNfs = (findSavedShare(context, choice.way)?.share.kind ?? choice.way) === 'nfs'
-  const flags = [...(mount.readOnly ? ['ro'] : []), ...(isNfs ? ['nocopy'] : [])]
-  const suffix = flags.length === 0 ? '' : `:${flags.join(',')}`
-  if (choice.way === 'configs') {
-    for (const file of mountedFiles)
-      mountAsFileObject(
-        context,
-        file,
-        isOneFile
-          ? target
-          : `${target.replace(/\/$/, '')}/${projectPath === '.' ? file.path : file.path.slice(projectPath.length + 1)}`,
-      )
+  if (way === 'out') return []
+  if (!mounted.has(path)) mounted.set(path, { way, volume: null })
+  const enteredText = (text ?? '').trim()
+  if (way === 'configs') {
+    for (const file of bind.files) {
+      const inFolder = projectPath === '.' ? file.path : file.path.slice(projectPath.length + 1)
+      mountAsFileObject(context, file, bind.isOneFile ? target : `${target.replace(/\/$/, '')}/${inFolder}`)
+    }
     return []
   }
-  if (choice.way === 'bind') {
-    const nodePath = pathOnNodes(context.stack.stack, path, enteredText)
-    return [
-      withSource(
-        item,
-        `${nodePath}:${target}${mount.options.length > 0 ? `:${mount.options.join(',')}` : ''}`,
-        nodePath,
-      ),
-    ]
+  if (way === 'bind') {
+    const nodePath = pathOnNodes(stack, path, enteredText)
+    return [withSource(item, `${nodePath}:${target}${formatOptions(options)}`, nodePath)]
   }
-  if (previousConversion?.way === choice.way && previousConversion?.volume)
-    return [plainScalar(`${previousConversion.volume}:${target}${suffix}`)]
-  const name = uniqueName(context.stack.main, 'volumes', nameFromPath(path))
-  if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: name })
-  const volumeDefinition =
-    choice.way === 'local'
-      ? mapping({
-          driver: plainScalar('local'),
-          labels: mapping({ [folderLabel]: plainScalar(projectPath) }),
-        })
-      : shareVolume(context, choice.way, enteredText)
-  setKey(ensureMap(context.stack.main, 'volumes'), name, volumeDefinition)
-  return [plainScalar(`${name}:${target}${suffix}`)]
+  // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
+  const isNfs = (findSavedShare(context, way)?.share.kind ?? way) === 'nfs'
+  const flags = [...(bind.readOnly ? ['ro'] : []), ...(isNfs ? ['nocopy'] : [])]
+  return [plainScalar(`${declareVolume(context, bind, way, enteredText)}:${target}${formatOptions(flags)}`)]
+}
+
+const formatOptions = (options: readonly string[]): string =>
+  options.length > 0 ? `:${options.join(',')}` : ''
+
+/** Returns the volume's name. Services that mount the same path in the same way share the volume. */
+function declareVolume(context: RuleContext, bind: RelativeBind, way: string | null, text: string): string {
+  const { mounted, main } = context.stack
+  const previous = mounted.get(bind.path)
+  if (previous?.way === way && previous.volume) return previous.volume
+  const name = uniqueName(main, 'volumes', nameFromPath(bind.path))
+  if (previous?.way === way) mounted.set(bind.path, { way, volume: name })
+  const labels = mapping({ [folderLabel]: plainScalar(bind.projectPath) })
+  const definition =
+    way === 'local' ? mapping({ driver: plainScalar('local'), labels }) : shareVolume(context, way, text)
+  setKey(ensureMap(main, 'volumes'), name, definition)
+  return name
 }
 
 /**
