@@ -1,7 +1,7 @@
 // The `x-swarmdeck` key of a stack file that was translated from a Compose project. It is part of the file, because
 // older releases drop unknown fields of a source.
 import { z } from 'zod'
-import { adaptChoices, type StackSource } from '../model/swarm/stack.ts'
+import { composeLocation, type StackSource } from '../model/swarm/stack.ts'
 import { YamlFile } from '../yaml/yamlFile.ts'
 import { plainOf, valueOf } from '../yaml/yamlNodes.ts'
 
@@ -25,6 +25,24 @@ const projectBuild = z.object({
 })
 export type ProjectBuild = z.infer<typeof projectBuild>
 
+const position = z.coerce.number()
+
+/** Something that the translation left out or refused. The loader reports errors, and the plan shows the rest. */
+const projectNote = z.object({
+  severity: z.enum(['error', 'warning', 'note']),
+  /** Without the prefix `compose.` */
+  code: z.string(),
+  message: z.string(),
+  hint: z.string(),
+  /** The ID of the adaptation that offers another way. */
+  choice: z.string().optional(),
+  /** In the user's file. Only errors have one, so that a moved line does not change a deployed file. */
+  place: composeLocation
+    .extend({ line: position, column: position, endLine: position, endColumn: position })
+    .optional(),
+})
+export type ProjectNote = z.infer<typeof projectNote>
+
 const projectRecord = z.object({
   /** `files` means that they were uploaded or pasted. */
   origin: z.enum(['folder', 'git', 'files', 'conversion']),
@@ -33,7 +51,15 @@ const projectRecord = z.object({
   /** True if the translation is for a Docker Engine on the computer that has the folder. */
   local: z.stringbool().default(false),
   /** Only the choices that the user made. */
-  choices: adaptChoices.default({}),
+  choices: z
+    .record(
+      z.string(),
+      z.object({ on: z.stringbool().optional(), way: z.string().optional(), text: z.string().optional() }),
+    )
+    .default({}),
+  /** The variables that Compose sets itself, if the files use them. */
+  variables: z.record(z.string(), z.string()).default({}),
+  notes: z.array(projectNote).default([]),
   /** By service. */
   builds: z.record(z.string(), projectBuild).default({}),
 })
@@ -47,5 +73,12 @@ export function readProjectRecord({
   const file = files.find(({ path }) => path === compose[0])
   if (file?.text.includes(PROJECT_KEY) !== true) return null
   const { root } = new YamlFile(file.path, file.text)
-  return root === null ? null : (projectRecord.safeParse(plainOf(valueOf(root, PROJECT_KEY))).data ?? null)
+  const written = plainOf(valueOf(root, PROJECT_KEY))
+  const builds = projectRecord.safeParse(written).data?.builds
+  // Outside the builds, each dollar sign is escaped.
+  const record = projectRecord.safeParse(JSON.parse(JSON.stringify(written), unescapeDollars)).data
+  return record && builds ? { ...record, builds } : null
 }
+
+const unescapeDollars = (_: string, value: unknown): unknown =>
+  typeof value === 'string' ? value.replaceAll('$$', '$') : value

@@ -5,6 +5,7 @@ import type {
   StackCheck,
   StackSource,
 } from '../../../shared/model/swarm/stack.ts'
+import { PROJECT_KEY } from '../../../shared/compose/projectRecord.ts'
 import type { ComposeFile } from './composeFile.ts'
 import { buildStackCheck } from './load/stackCheck.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
@@ -16,6 +17,7 @@ import { serviceOf } from './load/serviceFields.ts'
 import { at, entriesOf, type MapTree, type Span, type Tree } from './load/yamlTree.ts'
 import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './buildDeployRequests.ts'
+import { readBuilds } from './resolveBuilds.ts'
 import { warnAboutDaemonRejections } from './validate/daemonChecks.ts'
 import { warnAboutDroppedPorts } from './validate/droppedPorts.ts'
 import { checkReferences } from './validate/references.ts'
@@ -57,6 +59,8 @@ export function loadStack(source: StackSource): LoadResult {
     versions.map((each) => normalizeVersion(each.written)),
     loaded,
   )
+  // This marks the variables that builds pass through as used.
+  readBuilds(loaded)
   const isComplete = problems.errors === 0 && trees.length === source.compose.length
   const file = isComplete ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
   // Run these checks only on a valid Swarm stack file. A Compose file that was written for a single host must
@@ -66,6 +70,8 @@ export function loadStack(source: StackSource): LoadResult {
     reportConversionProblems(file, nearestTo, problems)
     warnAboutDaemonRejections(file, nearestTo, problems)
   }
+  for (const { code, place, message, hint } of loaded.refusals)
+    problems.error(code, [PROJECT_KEY], place ?? null, message, hint)
   return { file, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
 }
 

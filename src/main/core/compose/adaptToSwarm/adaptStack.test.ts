@@ -126,19 +126,16 @@ describe('profiles and depends_on', () => {
     expect(Object.keys(dataOf(adapt(corpus('profiles'))).services)).toEqual(['web', 'db', 'one-shot', 'late'])
     const source = { ...withSupportFiles(corpus('profiles')), profiles: ['tools'] }
     expect(Object.keys(dataOf(adapt(source)).services)).toEqual(['web', 'db', 'tools', 'one-shot', 'late'])
-    const chosen = adapt(corpus('profiles'), { 'services.debug.profiles.debug': { way: 'in' } })
+    const chosen = adapt(corpus('profiles'), { 'profiles.debug': { way: 'in' } })
     expect(Object.keys(dataOf(chosen).services)).toEqual(['web', 'db', 'debug', 'tools', 'one-shot', 'late'])
   })
 
-  it('runs one-off dependencies only once and explains the effect of removing depends_on', () => {
+  it('runs one-off dependencies only once', () => {
     const adapted = adapt(corpus('profiles'))
     expect(dataOf(adapted).services['one-shot'].deploy).toEqual({
       restart_policy: { condition: 'on-failure' },
     })
     expect(dataOf(adapted).services.late).not.toHaveProperty('depends_on')
-    expect(adapted.adaptations.find(({ id }) => id === 'services.late.depends_on')?.hint).toMatch(
-      /db until the health checks pass.*one-shot to finish/,
-    )
   })
 })
 

@@ -12,8 +12,14 @@ import { inlineExtends } from './extendsService.ts'
 import { serviceKeySupport, topLevelKeySupport } from './keySupport.ts'
 import { rebaseIncluded } from './relativePaths.ts'
 import { getMergeTag, adaptResets, findResetServices } from './resetTags.ts'
-import { createRuleContext, type RuleContext, type AdaptContext } from './ruleContext.ts'
-import { recordBuildContext } from './service/build.ts'
+import {
+  createRuleContext,
+  definitionsOf,
+  expandVariables,
+  type RuleContext,
+  type AdaptContext,
+} from './ruleContext.ts'
+import { recordBuild } from './service/build.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
 import { adaptMounts } from './service/mounts.ts'
 import { adaptNetworking, recordSharedNetwork } from './service/networking.ts'
@@ -29,7 +35,11 @@ import { adaptNetwork } from './topLevel/networks.ts'
 import { adaptVersions } from './topLevel/version.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
 import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { keyOf, mapIn, dropKey, hasKey, textIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { adaptEndpointMode } from './service/ports.ts'
+import { adaptStartOrder } from './service/startOrder.ts'
+import { adaptUnrunnable } from './service/unrunnable.ts'
+import { adaptOverride, proposeRegistry, writeRecord } from './topLevel/project.ts'
 import { keepRunningProject } from './service/runningProject.ts'
 
 export interface AdaptResult {
@@ -37,6 +47,8 @@ export interface AdaptResult {
   /** The files with all enabled adaptations applied. Unaffected files keep their exact text. */
   readonly source: StackSource
   readonly problems: ComposeProblem[]
+  /** The project's own name, from COMPOSE_PROJECT_NAME or `name`. */
+  readonly name: string | null
 }
 
 /**
@@ -44,7 +56,7 @@ export interface AdaptResult {
  *
  * @param stack the stack name, used in image names and paths
  * @param choices the user's choices by adaptation ID
- * @param env variables to interpolate in image names and build arguments. Pass this if `source.env` is
+ * @param env the variables that rules can inspect. Pass this if `source.env` is
  * incomplete.
  * @param shares saved network shares that the user can choose as storage for volumes
  */
@@ -54,40 +66,63 @@ export function adaptStack(
   choices: AdaptChoices,
   env: StackSource['env'] = source.env,
   shares: readonly ShareProfile[] = [],
-  { keepsDatabasePorts = false, project }: Partial<Pick<AdaptContext, 'keepsDatabasePorts' | 'project'>> = {},
+  {
+    keepsDatabasePorts = false,
+    project,
+    asProject,
+  }: Partial<Pick<AdaptContext, 'keepsDatabasePorts' | 'project' | 'asProject'>> = {},
 ): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
   const yaml = createYamlReader(files)
   const main = source.compose.map(yaml).find((file) => file !== null)?.root ?? null
-  if (main === null) return { adaptations: [], source, problems: [] }
+  if (main === null) return { adaptations: [], source, problems: [], name: null }
   const adaptations: Adaptation[] = []
   const problems: ComposeProblem[] = []
   const compose = [...source.compose]
-  const { lookup } = variablesOf({ ...source, env })
+  const own = variablesOf({ ...source, env }, asProject && { variables: {} })
+  const writtenName =
+    source.compose.flatMap((path) => textIn(yaml(path)?.root ?? null, 'name') ?? []).at(-1) ?? ''
+  const name = own.lookup('COMPOSE_PROJECT_NAME') || own.substitute(writtenName, own.lookup).text || null
+  const builtIn = {
+    COMPOSE_PROJECT_NAME: project?.name ?? stack,
+    ...(own.lookup('PWD') === undefined && { PWD: project?.folder ?? '.' }),
+  }
+  const variables = Object.fromEntries(
+    Object.entries(builtIn).filter(([key]) =>
+      source.files.some(({ text }) => text.includes(`$${key}`) || text.includes(`\${${key}`)),
+    ),
+  )
+  const { lookup, substitute } = variablesOf({ ...source, env }, asProject && { variables })
   try {
-    adaptFiles({
-      source,
-      stack,
-      choices,
-      shares,
-      lookup,
-      adaptations,
-      ids: new Set(),
-      problems,
-      files,
-      yaml,
-      main,
-      compose,
-      included: new Map(),
-      services: new Map(),
-      runOnce: new Set(),
-      networkSharers: new Map(),
-      buildContexts: new Map(),
-      mounted: new Map(),
-      keepsDatabasePorts,
-      project,
-      isChanged: false,
-    })
+    adaptFiles(
+      {
+        source,
+        stack,
+        choices,
+        shares,
+        lookup,
+        substitute,
+        asProject,
+        notes: [],
+        adaptations,
+        ids: new Set(),
+        problems,
+        files,
+        yaml,
+        main,
+        compose,
+        included: new Map(),
+        services: new Map(),
+        runOnce: new Set(),
+        networkSharers: new Map(),
+        builds: new Map(),
+        mounted: new Map(),
+        keepsDatabasePorts,
+        project,
+        isChanged: asProject !== undefined,
+      },
+      variables,
+    )
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
     problems.push({
@@ -98,12 +133,12 @@ export function adaptStack(
       path: '',
       place: null,
     })
-    return { adaptations: [], source, problems }
+    return { adaptations: [], source, problems, name }
   }
-  return { adaptations, problems, source: { ...source, files: [...files.values()], compose } }
+  return { adaptations, problems, name, source: { ...source, files: [...files.values()], compose } }
 }
 
-function adaptFiles(stack: AdaptContext): void {
+function adaptFiles(stack: AdaptContext, variables: Record<string, string>): void {
   const files = prepareFiles(stack)
   const definitions = files.flatMap(collectServiceDefinitions)
   for (const definition of definitions) {
@@ -111,15 +146,23 @@ function adaptFiles(stack: AdaptContext): void {
     rebaseIncluded(definition)
   }
   for (const definition of definitions) adaptResets(definition)
-  for (const definition of definitions) {
-    recordOneOffServices(definition)
-    recordBuildContext(definition)
-    recordSharedNetwork(definition)
-  }
   const removed = new Set([...findResetServices(definitions), ...adaptProfiles(definitions)])
+  const listServices = () =>
+    definitions.filter((each) => !removed.has(each.service) && definitionsOf(each)[0] === each)
+  const omitted = stack.asProject
+    ? listServices()
+        .filter(adaptUnrunnable)
+        .map(({ service }) => service)
+    : []
+  for (const service of omitted) removed.add(service)
   const remaining = definitions.filter(({ service }) => !removed.has(service))
+  for (const rule of [recordOneOffServices, recordSharedNetwork])
+    for (const definition of definitions) rule(definition)
+  for (const service of listServices()) recordBuild(service)
+  if (stack.asProject) adaptStartOrder(listServices(), omitted)
   for (const rule of [adaptVolumesFrom, dropOverriddenMounts, keepRunningProject, adaptService])
     for (const definition of remaining) rule(definition)
+  if (stack.asProject) for (const service of listServices()) adaptEndpointMode(service)
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
   // If no rule changed anything, the files were already written for Swarm, so skip the optional suggestions
@@ -127,8 +170,33 @@ function adaptFiles(stack: AdaptContext): void {
   if (!stack.isChanged) return
   for (const definition of remaining) proposeRestartPolicy(definition)
   writeBackServices(definitions, removed)
+  if (files[0] !== undefined) recordProject(files[0], variables)
   for (const { file } of files)
     stack.files.set(file.path, { path: file.path, text: file.text(), encoding: 'utf8' })
+}
+
+function recordProject(top: RuleContext, variables: Record<string, string>): void {
+  const { asProject, project, source, choices, problems, notes, main } = top.stack
+  if (asProject === undefined) return
+  const builds = project ? [] : [...top.stack.builds]
+  if (builds.length > 0) proposeRegistry(top)
+  writeRecord(main, {
+    origin: asProject.origin,
+    files: source.compose,
+    local: asProject.isLocal,
+    choices,
+    variables,
+    notes: [
+      ...notes,
+      ...problems.map(({ severity, code, message, hint }) => ({
+        severity,
+        code: code.replace('adapt.', ''),
+        message,
+        hint,
+      })),
+    ],
+    builds: Object.fromEntries(builds),
+  })
 }
 
 function adaptService(context: RuleContext): void {
@@ -209,14 +277,16 @@ function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string>
 const profilesOf = ({ node }: RuleContext): readonly string[] => textsOf(valueOf(node, 'profiles'))
 
 function isProfileEnabled(context: RuleContext, profile: string, members: readonly string[]): boolean {
-  const { profiles } = context.stack.source
+  const { source, asProject } = context.stack
+  const fromVariable = asProject ? expandVariables(context, '$COMPOSE_PROFILES').split(/\s*,\s*/) : []
+  const profiles = source.profiles.length > 0 ? source.profiles : fromVariable
   const services = members.join(', ')
   const isRunning = members.every((member) =>
     context.stack.project?.services.some(({ name }) => name === member),
   )
   const { way } = context.propose({
     key: 'profiles',
-    idSuffix: `profiles.${profile}`,
+    id: `profiles.${profile}`,
     effect: 'asked',
     title: (choice) =>
       choice.way === 'in'
@@ -244,6 +314,7 @@ function prepareFiles(stack: AdaptContext): readonly RuleContext[] {
     if (file === null || file.root === null || fileContexts.has(path)) continue
     const top = createRuleContext(stack, file, { path: '', service: null, node: file.root })
     fileContexts.set(path, top)
+    if (stack.asProject && fileContexts.size === 1) adaptOverride(top)
     inlineIncludedVariables(top)
     wrapServices(top)
     adaptName(top)

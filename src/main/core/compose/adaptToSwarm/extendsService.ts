@@ -9,6 +9,7 @@ import {
   hasKey,
   keyOf,
   mapIn,
+  mapping,
   pairOf,
   plainOf,
   quoted,
@@ -41,7 +42,7 @@ const concatenatedKeys = new Set([
   'profiles',
 ])
 /** Mappings that can also be written as lists, usually of `KEY=value`. */
-const mappingKeys = new Set(['environment', 'labels', 'networks', 'sysctls'])
+const mappingKeys = new Set(['environment', 'labels', 'networks', 'sysctls', 'args', 'depends_on'])
 const MAX_EXTENDS_DEPTH = 20
 
 interface ServiceReference {
@@ -124,6 +125,10 @@ function parseExtends(
  * value in `child` wins.
  */
 function inherit(child: YAMLMap, base: YAMLMap): void {
+  for (const node of hasKey(child, 'build') && hasKey(base, 'build') ? [child, base] : []) {
+    const context = textIn(node, 'build')
+    if (context !== null) setKey(node, 'build', mapping({ context: quoted(context) }))
+  }
   for (const pair of base.items) {
     const key = keyOf(pair.key)
     const childEntry = pairOf(child, key)

@@ -52,18 +52,6 @@ describe('paths of a service from another folder', () => {
       expect.arrayContaining(['apps_data:/data', 'apps:/src', '/srv/all:/all', 'cache:/cache']),
     )
   })
-
-  it('keeps a repository URL as the build context', () => {
-    const build = (context: string) =>
-      adapt(
-        sourceOf({
-          'compose.yml': 'include: [apps/app.yml]\n',
-          'apps/app.yml': `services: { app: { build: "${context}" } }\n`,
-        }),
-      ).adaptations.find(({ key }) => key === 'build')?.build?.context
-    expect(build('https://example.com/a.git')).toBe('https://example.com/a.git')
-    expect(build('.')).toBe('./apps')
-  })
 })
 
 describe('extends and include', () => {

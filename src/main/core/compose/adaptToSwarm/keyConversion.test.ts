@@ -10,63 +10,8 @@ import {
   titles,
 } from '../../../../testing/compose/swarmAdaptationFixture.ts'
 
-describe('builds', () => {
-  it('are replaced with the chosen image and report the build settings', () => {
-    const adapted = adapt(corpus('anchors'), { 'services.a.build': { text: 'registry.lab:5000/a:1' } })
-    expect(dataOf(adapted).services.a.image).toBe('registry.lab:5000/a:1')
-    expect(dataOf(adapted).services.b.image).toBe('shop_b:latest')
-    const adaptation = adapted.adaptations.find(({ id }) => id === 'services.a.build')
-    expect(adaptation?.title).toBe('The “build” section is replaced with the image registry.lab:5000/a:1')
-    expect(adaptation?.build).toEqual({
-      image: 'registry.lab:5000/a:1',
-      context: '.',
-      dockerfile: 'Dockerfile',
-      target: null,
-      args: { VERSION: '1.2', PASSWORD: 'hunter2' },
-    })
-  })
-
-  it.each([
-    ['a list', '["NODE_VERSION", "TOKEN", "EMPTY=", "V=${V:-2}"]'],
-    ['a mapping', '{ NODE_VERSION: , TOKEN: , EMPTY: "", V: "${V:-2}" }'],
-  ])('interpolate variables and omit arguments without a value in %s', (_, args) => {
-    const text = `services:
-  web:
-    image: reg.lab/x:\${TAG:-1}
-    build: { context: "./\${DIR}", args: ${args} }
-`
-    const source = { ...withSupportFiles(text), env: { DIR: 'web' } }
-    const adapted = adapt(source)
-    const { build, text: image } = adapted.adaptations.find(({ key }) => key === 'build') ?? {}
-    expect(build).toMatchObject({ image: 'reg.lab/x:1', context: './web' })
-    expect(build?.args).toEqual({ TOKEN: 's3cret', EMPTY: '', V: '2' })
-    // Variables in the adapted file are not interpolated.
-    expect(image).toBe('reg.lab/x:${TAG:-1}')
-    expect(dataOf(adapted).services.web.image).toBe('reg.lab/x:${TAG:-1}')
-  })
-
-  it('include an inline Dockerfile, with variables interpolated', () => {
-    const text = `services:
-  web:
-    build:
-      dockerfile_inline: |
-        FROM nginx:\${TAG:-1}
-        RUN echo $$HOME
-`
-    const { build, hint } = adapt(text).adaptations.find(({ key }) => key === 'build') ?? {}
-    expect(build).toMatchObject({
-      dockerfile: 'Dockerfile.inline',
-      inline: 'FROM nginx:1\nRUN echo $HOME\n',
-    })
-    expect(hint).not.toContain('ignores')
-  })
-
-  it('list the options that Swarmdeck’s build ignores', () => {
-    const text = 'services: { web: { build: { context: ., network: host, labels: [a=b], x-bake: {} } } }\n'
-    expect(adapt(text).adaptations[0]?.hint).toContain(
-      'Swarmdeck ignores these build options: network, labels. If you need them, run docker compose build',
-    )
-  })
+it('replaces a build in a template with an image name', () => {
+  expect(dataOf(adapt(corpus('anchors'))).services.b).toMatchObject({ image: 'shop_b:latest' })
 })
 
 describe('inline config content', () => {
@@ -173,13 +118,16 @@ describe('networking', () => {
 
   it('does not publish ports that were bound to loopback', () => {
     const keep = { way: 'everywhere' }
-    const published = adapt(corpus('networks'), { 'services.db.ports.1': keep, 'services.db.ports.3': keep })
+    const published = adapt(corpus('networks'), {
+      'services.db.ports.0.0.0.0:5433:5433': keep,
+      'services.db.ports.6000-6001:6000-6001': keep,
+    })
     expect(dataOf(published).services.db.ports).toEqual(['5433:5433', '6000-6001:6000-6001'])
     expect(services.api.ports).toEqual([
       { target: 81, published: 9000 },
       { target: 82, published: 8082, mode: 'host' },
     ])
-    const open = adapt(corpus('networks'), { 'services.db.ports.0': { way: 'everywhere' } })
+    const open = adapt(corpus('networks'), { 'services.db.ports.127.0.0.1:5432:5432': { way: 'everywhere' } })
     expect(dataOf(open).services.db.ports[0]).toBe('5432:5432')
     expect(titles(open)).toContain('db: Port 5432 is published on every node instead of on 127.0.0.1')
   })
@@ -226,14 +174,18 @@ describe('files, secrets and configs', () => {
     expect(sidecar.volumes).toEqual(expect.arrayContaining(['logs:/var/log/nginx:ro']))
 
     const shared = dataOf(
-      adapt(corpus('mounts'), { 'services.proxy.volumes.2': { way: 'nfs', text: 'nas.lab:/web' } }),
+      adapt(corpus('mounts'), {
+        'services.proxy.volumes./usr/share/nginx/html': { way: 'nfs', text: 'nas.lab:/web' },
+      }),
     )
     expect(shared.volumes.html).toEqual({
       driver: 'local',
       driver_opts: { type: 'nfs', o: 'addr=nas.lab,nfsvers=4,rw,hard', device: ':/web' },
     })
     const bound = dataOf(
-      adapt(corpus('mounts'), { 'services.proxy.volumes.0': { way: 'bind', text: '/opt/nginx.conf' } }),
+      adapt(corpus('mounts'), {
+        'services.proxy.volumes./etc/nginx/nginx.conf': { way: 'bind', text: '/opt/nginx.conf' },
+      }),
     )
     expect(bound.services.proxy.volumes[0]).toBe('/opt/nginx.conf:/etc/nginx/nginx.conf:ro')
   })

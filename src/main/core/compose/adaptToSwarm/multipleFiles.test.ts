@@ -114,31 +114,10 @@ describe('a build in one of several files', () => {
   it.each([
     ['first', build, image],
     ['second', image, build],
-  ])('keeps the image from the other file unless a name is entered: %s', (_, base, override) => {
+  ])('keeps the image from the other file: %s', (_, base, override) => {
     const kept = adapt(merged(base, override))
     expect(titles(kept)).toContain('web: The “build” section is replaced with the image nginx:1')
     expect(stackOf(kept).services[0]?.image).toBe('nginx:1')
-    const named = adapt(merged(base, override), { 'services.web.build': { text: 'reg.lab/web:2' } })
-    expect(stackOf(named).services[0]?.image).toBe('reg.lab/web:2')
-  })
-
-  it('merges build settings from both files', () => {
-    const adapted = adapt(
-      merged(
-        'services: { web: { build: { context: web, args: { A: 1, B: 1 } } } }\n',
-        'services: { web: { build: { target: dev, args: [B=2] } } }\n',
-      ),
-    )
-    expect(adapted.adaptations.flatMap((each) => each.build ?? [])).toEqual([
-      {
-        image: 'shop_web:latest',
-        context: 'web',
-        dockerfile: 'Dockerfile',
-        target: 'dev',
-        args: { A: '1', B: '2' },
-      },
-    ])
-    expect(stackOf(adapted).services[0]?.image).toBe('shop_web:latest')
   })
 })
 

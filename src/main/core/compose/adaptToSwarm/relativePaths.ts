@@ -2,9 +2,18 @@
 // relative to the first file's folder, so they must be rebased.
 import { isMap, isSeq, type YAMLMap } from 'yaml'
 import { hasDriveLetter, normalizeMountSource } from '../load/paths.ts'
-import type { RuleContext } from './ruleContext.ts'
+import { definitionsOf, type RuleContext } from './ruleContext.ts'
 import { splitMount } from './service/parseMount.ts'
-import { pairOf, seqIn, textIn, textOf, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
+import {
+  hasKey,
+  mapIn,
+  pairOf,
+  seqIn,
+  setKey,
+  textIn,
+  textOf,
+  plainScalar,
+} from '../../../../shared/yaml/yamlNodes.ts'
 
 /** Returns the base folder of this file's relative paths before the merge (`from`) and after it (`to`). */
 export function foldersOf({ file, stack }: RuleContext): readonly [from: string, to: string] {
@@ -27,12 +36,21 @@ export function rebasePath(path: string, from: string, to: string): string {
 export function rebaseIncluded(context: RuleContext): void {
   const [from, to] = foldersOf(context)
   if (from === to) return
-  rebaseService(context.node, from, to)
+  const earlier = definitionsOf(context).slice(0, definitionsOf(context).indexOf(context))
+  rebaseService(
+    context.node,
+    from,
+    to,
+    earlier.some(({ node }) => hasKey(node, 'build')),
+  )
   context.markChanged()
 }
 
-export function rebaseService(node: YAMLMap, from: string, to: string): void {
+export function rebaseService(node: YAMLMap, from: string, to: string, inheritsBuild = false): void {
   if (from === to) return
+  const build = mapIn(node, 'build')
+  if (build !== null && !inheritsBuild && !hasKey(build, 'context'))
+    setKey(build, 'context', plainScalar('.'))
   const convertPath = (path: string): string => rebasePath(path, from, to)
   for (const key of ['env_file', 'label_file']) mapStrings(node, key, 'path', convertPath)
   const mounts = seqIn(node, 'volumes')
@@ -82,7 +100,8 @@ function rebaseMount(item: unknown, convertPath: (path: string) => string): unkn
   return isRelative ? plainScalar([convertPath(source), ...rest].join(':')) : item
 }
 
-const isRepositoryUrl = (context: string): boolean => /^([a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)
+export const isRepositoryUrl = (context: string): boolean =>
+  /^([a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)
 
 export const folderOf = (path: string): string =>
   path.includes('/') ? path.slice(0, path.lastIndexOf('/')) : ''

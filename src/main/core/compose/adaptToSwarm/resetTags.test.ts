@@ -29,7 +29,7 @@ describe('!reset in a later file', () => {
   })
 
   it('changes nothing if the adaptation is disabled', () => {
-    const choices = { 'services.db.ports.reset': { on: false }, 'services.db.ports.0': { on: false } }
+    const choices = { 'services.db.ports.reset': { on: false }, 'services.db.ports.5432:5432': { on: false } }
     const { source } = adapt(merged(db, 'db: { hostname: db, ports: !reset [] }'), choices)
     expect(source).toEqual(merged(db, 'db: { hostname: db, ports: !reset [] }'))
   })

@@ -8,10 +8,11 @@ import type {
   StackFile,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
-import { substitute } from '../load/substituteVariables.ts'
+import type { ProjectBuild, ProjectNote, ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import type { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { pairOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, hasKey, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
 import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
 
 /** A change that a rule proposes for one key. */
@@ -19,9 +20,11 @@ export interface Proposal {
   readonly key: string
   /**
    * The last part of the adaptation ID. Defaults to `key`. Set it if a rule makes several proposals for the
-   * same key, for example `ports.0` and `ports.1`.
+   * same key. Choices also apply to later versions of the files, so never use a list index.
    */
   readonly idSuffix?: string
+  /** Replaces the whole ID. */
+  readonly id?: string
   readonly effect: Adaptation['effect']
   readonly title: string | ((choice: Choice) => string)
   readonly reason: string | ((choice: Choice) => string)
@@ -36,7 +39,8 @@ export interface Proposal {
   readonly noOpOption?: string
   /** The IDs of the options in `ways` that show a text field. Defaults to all options. */
   readonly textFor?: readonly string[]
-  readonly build?: (choice: Choice) => Adaptation['build']
+  /** Whether the plan of a project reports the change. By default, it warns about the effect `refused`. */
+  readonly report?: (choice: Choice) => readonly [ProjectNote['severity'], code: string] | undefined
   readonly at?: unknown
 }
 
@@ -58,6 +62,10 @@ export interface AdaptContext {
    * written.
    */
   readonly lookup: Lookup
+  readonly substitute: typeof substitute
+  /** Set if the files are translated as a project. `isLocal` means that the Engine runs on this computer. */
+  readonly asProject: { readonly origin: ProjectRecord['origin']; readonly isLocal: boolean } | undefined
+  readonly notes: ProjectNote[]
   readonly adaptations: Adaptation[]
   /** Adaptation IDs used so far. */
   readonly ids: Set<string>
@@ -78,8 +86,7 @@ export interface AdaptContext {
   readonly runOnce: Set<string>
   /** Maps a service to the services that share its network namespace. */
   readonly networkSharers: Map<string, ReadonlySet<string>>
-  /** Maps a service to its build context, relative to the project root. */
-  readonly buildContexts: Map<string, string>
+  readonly builds: Map<string, ProjectBuild>
   /**
    * How each relative bind mount was converted, by path. Other services that mount the same path reuse the
    * conversion.
@@ -124,11 +131,30 @@ export const definitionsOf = ({ stack, service }: RuleContext): readonly RuleCon
 
 /** Returns the interpolated text for rules to inspect. The file itself keeps its variables. */
 export const expandVariables = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
-  substitute(text, stack.lookup).text
+  stack.substitute(text, stack.lookup).text
 
 /** Like `expandVariables`, but resolves PWD to the project folder. */
 export const expandPath = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
-  substitute(text, (name) => (name === 'PWD' ? '.' : stack.lookup(name))).text
+  stack.substitute(text, (name) => (name === 'PWD' ? '.' : stack.lookup(name))).text
+
+/** The service's interpolated image, or an empty string. */
+export const imageOf = (context: RuleContext): string =>
+  expandVariables(
+    context,
+    definitionsOf(context)
+      .flatMap(({ node }) => textIn(node, 'image') ?? [])
+      .at(-1) ?? '',
+  )
+
+/** Removes the key at this path from the service's definitions in all files. */
+export function dropEverywhere(context: RuleContext, ...path: readonly string[]): void {
+  for (const { node, markChanged } of definitionsOf(context)) {
+    const [parent, key] = [mapIn(node, ...path.slice(0, -1)), path.at(-1) ?? '']
+    if (parent === null || !hasKey(parent, key)) continue
+    dropKey(parent, key)
+    markChanged()
+  }
+}
 
 export function createRuleContext(
   stack: AdaptContext,
@@ -153,7 +179,8 @@ export function createRuleContext(
     isChanged: () => isChanged,
     propose: (proposal) => {
       const key = proposal.idSuffix ?? proposal.key
-      const id = uniqueId(stack, `${location.path === '' ? '' : `${location.path}.`}${key}`, file)
+      const id =
+        proposal.id ?? uniqueId(stack, `${location.path === '' ? '' : `${location.path}.`}${key}`, file)
       const userChoice = stack.choices[id] ?? {}
       const switchable = proposal.switchable ?? true
       const ways = proposal.ways ?? []
@@ -169,7 +196,7 @@ export function createRuleContext(
       const resolveText = (template: Proposal['title'] | undefined): string =>
         typeof template === 'function' ? template(choice) : (template ?? '')
       stack.ids.add(id)
-      stack.adaptations.push({
+      const adaptation: Adaptation = {
         id,
         service: location.service,
         key: proposal.key,
@@ -182,17 +209,35 @@ export function createRuleContext(
           proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
         switchable,
         ways,
-        ...(proposal.build === undefined ? {} : { build: proposal.build(choice) }),
         place: findPosition(file, [
           proposal.at,
           pairOf(location.node, proposal.key)?.key,
           location.node,
           location.key,
         ]),
-      })
+      }
+      stack.adaptations.push(adaptation)
+      const isLoss = proposal.effect === 'refused' && choice.on
+      const report = proposal.report?.(choice) ?? (isLoss ? (['warning', 'unsupported'] as const) : undefined)
+      if (report !== undefined) stack.notes.push(toNote(adaptation, ...report))
       if (choice.on) markChanged()
       return choice
     },
+  }
+}
+
+function toNote(
+  { id, service, title, reason, hint, ways, place }: Adaptation,
+  severity: ProjectNote['severity'],
+  code: string,
+): ProjectNote {
+  return {
+    severity,
+    code,
+    message: `${service === null || title.startsWith(`${service} `) ? '' : `${service}: `}${title}.`,
+    hint: `${reason} ${hint}`.trim(),
+    choice: ways.length > 0 ? id : undefined,
+    place: (severity === 'error' && place) || undefined,
   }
 }
 

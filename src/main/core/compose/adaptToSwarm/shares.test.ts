@@ -59,7 +59,7 @@ it('omits the saved password and names the variable to set', () => {
 })
 
 it('can move a relative bind mount to a saved share', () => {
-  const id = 'services.proxy.volumes.2'
+  const id = 'services.proxy.volumes./usr/share/nginx/html'
   const adapted = adapt('mounts', { [id]: { way: 'share:id of Site' } })
   expect(idsOf(adapted)).toContain(id)
   expect(adapted.adaptations.find((each) => each.id === id)?.title).toMatch(
@@ -77,8 +77,12 @@ it('adds nocopy if a project folder becomes an NFS volume', () => {
   const text = 'services:\n  web:\n    image: web\n    volumes: [./data:/data]\n'
   const files = [{ path: 'a.yml', text, encoding: 'utf8' as const }]
   const source = { files, compose: ['a.yml'], env: {}, profiles: [] }
-  const adapted = adaptStack(source, 'shop', { 'services.web.volumes.0': { way: 'share:id of Site' } }, {}, [
-    site,
-  ])
+  const adapted = adaptStack(
+    source,
+    'shop',
+    { 'services.web.volumes./data': { way: 'share:id of Site' } },
+    {},
+    [site],
+  )
   expect(stackOf(adapted).services).toMatchObject([{ volumes: [{ volume: { nocopy: true } }] }])
 })

@@ -4,7 +4,6 @@ import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
 import { joinWithOr, typeLabels } from '../../../../shared/compose/schemaShapes.ts'
 import { parseDecimal } from './units.ts'
 import type { Path, Problems } from './problems.ts'
-import { substitute } from './substituteVariables.ts'
 import type { Entry, Leaf, MapTree, Span, Tree } from './yamlTree.ts'
 import { placeOf } from './yamlTree.ts'
 import type { Variables } from './variables.ts'
@@ -54,7 +53,7 @@ function interpolateLeaf(
   variables: Variables,
   problems: Problems,
 ): Leaf {
-  const { text: substituted, uses, issues, lastValidAt } = substitute(text, variables.lookup)
+  const { text: substituted, uses, issues, lastValidAt } = variables.substitute(text, variables.lookup)
   for (const { name, fallback, required } of uses) {
     const span = spanOf(leaf, name)
     variables.recordUse(name, fallback, placeOf(span))

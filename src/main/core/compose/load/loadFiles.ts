@@ -1,6 +1,7 @@
 // The first stage of loading: parses and interpolates Compose files of any version. `adaptStack` uses it too.
 // The result has each file in two forms: `rawTrees` keeps the `${NAME}` references, and `trees` has the
 // variables substituted.
+import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
@@ -8,6 +9,7 @@ import { Files } from './stackFileLookup.ts'
 import { interpolate } from './interpolate.ts'
 import { Problems } from './problems.ts'
 import { readYaml } from './readYaml.ts'
+import { substitute, substituteLikeCompose } from './substituteVariables.ts'
 import type { MapTree } from './yamlTree.ts'
 import { readEnvFile, Variables } from './variables.ts'
 
@@ -18,11 +20,14 @@ export interface LoadedFiles {
   readonly files: Files
   readonly variables: Variables
   readonly problems: Problems
+  /** The errors that the translation of a project found. */
+  readonly refusals: ProjectRecord['notes']
 }
 
 export function loadFiles(source: StackSource): LoadedFiles {
   const problems = new Problems()
-  const { files, variables } = createLoadContext(source, problems)
+  const record = readProjectRecord(source)
+  const { files, variables } = createLoadContext(source, record, problems)
   const parsedTrees: MapTree[] = []
   for (const path of source.compose) {
     const file = files.get(path)
@@ -42,16 +47,12 @@ export function loadFiles(source: StackSource): LoadedFiles {
   }
   const rawTrees =
     source.choosesProfiles === true
-      ? filterByProfile(
-          parsedTrees,
-          source.profiles,
-          createLoadContext(source, new Problems()).variables,
-          problems,
-        )
+      ? filterByProfile(parsedTrees, source.profiles, variablesOf(source, record), problems)
       : parsedTrees
   const trees = rawTrees.map((tree) => interpolate(tree, variables, problems))
   if (source.readsDotEnv === false) warnAboutIgnoredDotEnv(source, variables, problems)
-  return { rawTrees, trees, files, variables, problems }
+  const refusals = record?.notes.filter(({ severity }) => severity === 'error') ?? []
+  return { rawTrees, trees, files, variables, problems, refusals }
 }
 
 /** Warns if variables in `.env` are ignored, because Compose users expect them to be substituted. */
@@ -70,21 +71,28 @@ function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, probl
 }
 
 /** Returns the variables in `source.env`, together with the variables from the `.env` file. */
-export const variablesOf = (source: StackSource): Variables =>
-  createLoadContext(source, new Problems()).variables
+export const variablesOf = (
+  source: StackSource,
+  record: Pick<ProjectRecord, 'variables'> | null = readProjectRecord(source),
+): Variables => createLoadContext(source, record, new Problems()).variables
 
 function createLoadContext(
   source: StackSource,
+  record: Pick<ProjectRecord, 'variables'> | null,
   problems: Problems,
 ): Pick<LoadedFiles, 'files' | 'variables'> {
   const { origin } = source
-  const explicitVariables =
-    origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
+  const given = origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
+  const explicitVariables = { ...given, ...record?.variables }
   // The CLI resolves paths from the Compose file's folder, regardless of the shell's working directory.
-  const files = new Files(source, origin?.folder ?? explicitVariables['PWD'] ?? null)
+  const files = new Files(source, origin?.folder ?? given['PWD'] ?? null)
   return {
     files,
-    variables: new Variables(explicitVariables, readDotEnv(explicitVariables, files, problems)),
+    variables: new Variables(
+      explicitVariables,
+      readDotEnv(explicitVariables, files, problems),
+      record === null ? substitute : substituteLikeCompose,
+    ),
   }
 }
 

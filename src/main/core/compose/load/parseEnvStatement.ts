@@ -132,7 +132,7 @@ function applyOperator(value: string | undefined, operator: string, operand: () 
 }
 
 /** Returns the offset of the `}` that closes the brace opened before `from`, or null if there is none. */
-function findClosingBrace(text: string, from: number): number | null {
+export function findClosingBrace(text: string, from: number): number | null {
   let depth = 1
   for (let offset = from; offset < text.length; offset++) {
     if (text[offset] === '{') depth++

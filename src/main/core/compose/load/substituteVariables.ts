@@ -1,6 +1,7 @@
 // Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ as `docker stack deploy` does. Also supports
 // ${A:+c} and ${A+c}, which Compose accepts but `docker stack deploy` rejects.
 import { assertNever } from '../../../../shared/errors.ts'
+import { findClosingBrace } from './parseEnvStatement.ts'
 import type { Lookup } from './variables.ts'
 
 export interface VariableUse {
@@ -76,6 +77,44 @@ export function substitute(text: string, lookup: Lookup): Substitution {
     return expansion.text
   })
   return { text: result, uses, issues, lastValidAt }
+}
+
+/** Substitutes as Compose does: variables can be nested, and an operator needs braces. */
+export function substituteLikeCompose(text: string, lookup: Lookup): Substitution {
+  const uses: VariableUse[] = []
+  const issues: TemplateIssue[] = []
+  const start = new RegExp(`\\$(?:\\$|(${name})|\\{(?:(${name})(:?[-?+]|(?=\\})))?)`)
+  const run = (input: string): string => {
+    let result = ''
+    let rest = input
+    for (let found = start.exec(rest); found !== null; found = start.exec(rest)) {
+      const [written, bare, braced, operator = ''] = found
+      const from = found.index + written.length
+      const close = braced === undefined ? from - 1 : findClosingBrace(rest, from)
+      if (close === null || written === '${') {
+        issues.push({ kind: 'invalid', at: 0, near: excerptAt(rest, found.index) })
+        break
+      }
+      const variable = bare ?? braced
+      const operand = rest.slice(from, close)
+      result += rest.slice(0, found.index)
+      rest = rest.slice(close + 1)
+      if (variable === undefined) {
+        result += '$'
+        continue
+      }
+      const value = lookup(variable)
+      const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'))
+      const [isDefault, isAlternative, required] = ['-', '+', '?'].map((each) => operator.endsWith(each))
+      const fallback = isDefault && !isSet ? run(operand) : isDefault || isAlternative ? '' : null
+      uses.push({ name: variable, fallback, required: required === true })
+      if (required && !isSet)
+        issues.push({ kind: 'missing', at: 0, name: variable, reason: operand, empty: value === '' })
+      result += !isSet ? (fallback ?? '') : isAlternative ? run(operand) : value
+    }
+    return result + rest
+  }
+  return { text: run(text), uses, issues, lastValidAt: -1 }
 }
 
 /** Returns the start of an invalid variable reference, to quote in an error message. */

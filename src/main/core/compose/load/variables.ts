@@ -3,6 +3,7 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { ComposeLocation, StackCheck } from '../../../../shared/model/swarm/stack.ts'
 import { escapeDollars, parseEnvStatement, type EscapedLookup } from './parseEnvStatement.ts'
 import type { Problems } from './problems.ts'
+import type { substitute } from './substituteVariables.ts'
 import type { SourceText } from './yamlTree.ts'
 
 export type Lookup = (name: string) => string | undefined
@@ -15,8 +16,15 @@ export class Variables {
   readonly #fromFile: ReadonlyMap<string, string>
   readonly #uses = new Map<string, { fallback: string | null; places: ComposeLocation[] }>()
   readonly #referenced = new Set<string>()
+  /** A project follows Compose's rules, and a stack file follows the Docker CLI's. */
+  readonly substitute: typeof substitute
 
-  constructor(explicitVariables: Readonly<Record<string, string>>, fromFile: ReadonlyMap<string, string>) {
+  constructor(
+    explicitVariables: Readonly<Record<string, string>>,
+    fromFile: ReadonlyMap<string, string>,
+    syntax: typeof substitute,
+  ) {
+    this.substitute = syntax
     this.#explicit = explicitVariables
     this.#fromFile = fromFile
   }

@@ -222,8 +222,9 @@ describe.each(['[5432]', '["5433:5432/tcp"]', '["0.0.0.0:5432:5432"]', '[{ targe
 
     test('are removed by the plan and by Adapt', () => {
       expect(apply(unpublish, text)).toEqual([base])
-      expect(adaptStack(sourceOf(text), 'shop', {}).source.files[0]?.text).not.toContain('5432')
-      const choices = { 'services.web.ports.0': { way: 'everywhere' } }
+      const { source, adaptations } = adaptStack(sourceOf(text), 'shop', {})
+      expect(source.files[0]?.text).not.toContain('5432')
+      const choices = { [adaptations[0]?.id ?? '']: { way: 'everywhere' } }
       expect(adaptStack(sourceOf(text), 'shop', choices).source.files[0]?.text).toContain('5432')
     })
   },

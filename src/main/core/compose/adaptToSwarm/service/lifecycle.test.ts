@@ -10,7 +10,7 @@ const id = 'services.setup.deploy.restart_policy'
 
 it('adds no restart policy unless the user chooses to run the service once', () => {
   const adapted = adapt(text)
-  const questions = adapted.adaptations.filter(({ effect }) => effect === 'asked')
+  const questions = adapted.adaptations.filter(({ ways }) => ways.length > 0)
   expect(questions).toMatchObject([{ id, on: false, way: 'keep', ways: [{ id: 'keep' }, { id: 'once' }] }])
   const policies = (result: typeof adapted) =>
     stackOf(result).services.map(({ deploy }) => deploy?.restart_policy?.condition)

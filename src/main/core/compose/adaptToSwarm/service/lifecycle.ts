@@ -4,15 +4,13 @@ import {
   dropKey,
   hasKey,
   mapIn,
-  plainOf,
   setKey,
   textIn,
   valueOf,
   ensureMap,
   plainScalar,
-  type PlainValue,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { joinNames } from '../../../../../shared/text/strings.ts'
+import { readDependencies } from './startOrder.ts'
 
 export function adaptLifecycle(context: RuleContext): void {
   adaptDependsOn(context)
@@ -25,57 +23,22 @@ export function adaptLifecycle(context: RuleContext): void {
  * Records which services are dependencies with the condition `service_completed_successfully`. This must
  * happen before `depends_on` is removed.
  */
-export function recordOneOffServices({ node, stack }: RuleContext): void {
-  for (const { name, condition } of parseDependencies(plainOf(valueOf(node, 'depends_on'))))
-    if (condition === 'service_completed_successfully') stack.runOnce.add(name)
+export function recordOneOffServices(context: RuleContext): void {
+  for (const { service, condition } of readDependencies(context))
+    if (condition === 'completed') context.stack.runOnce.add(service)
 }
 
-function parseDependencies(
-  value: PlainValue,
-): readonly { readonly name: string; readonly condition: string }[] {
-  if (Array.isArray(value)) {
-    return value.flatMap((name) => (typeof name === 'string' ? [{ name, condition: 'service_started' }] : []))
-  }
-  if (value === null || typeof value !== 'object') return []
-  return Object.entries(value).map(([name, setting]) => {
-    const condition =
-      setting !== null && typeof setting === 'object' && 'condition' in setting ? setting['condition'] : null
-    return { name, condition: typeof condition === 'string' ? condition : 'service_started' }
-  })
-}
-
+/** A project's dependencies have already become labels. */
 function adaptDependsOn(context: RuleContext): void {
-  const { node } = context
-  if (!hasKey(node, 'depends_on')) return
-  const value = plainOf(valueOf(node, 'depends_on'))
-  const dependencies = parseDependencies(value)
-  const names = dependencies.map(({ name }) => name)
-  const healthy = dependencies
-    .filter(({ condition }) => condition === 'service_healthy')
-    .map(({ name }) => name)
-  const completed = dependencies
-    .filter(({ condition }) => condition === 'service_completed_successfully')
-    .map(({ name }) => name)
-  const hints = [
-    ...(healthy.length > 0
-      ? [
-          `Swarm sends no traffic to ${joinNames(healthy)} until the health checks pass. Make this service retry its connections until they succeed.`,
-        ]
-      : []),
-    ...(completed.length > 0
-      ? [`Make this service wait for ${joinNames(completed)} to finish, or deploy in two steps.`]
-      : []),
-  ]
-  const { on } = context.propose({
+  if (!hasKey(context.node, 'depends_on')) return
+  context.propose({
     key: 'depends_on',
     effect: 'dropped',
-    title: `depends_on is dropped, so the service will start at the same time as ${joinNames(names)}`,
-    reason:
-      'Swarm starts all services at once and restarts tasks that fail. It also ignores start order when it reschedules tasks.',
-    hint: hints.join(' ') || 'If a task exits because a dependency is not ready, Swarm restarts the task.',
-    switchable: Array.isArray(value),
+    title: 'depends_on is dropped',
+    reason: 'Swarm starts all services at once and restarts tasks that fail.',
+    switchable: false,
   })
-  if (on) dropKey(node, 'depends_on')
+  dropKey(context.node, 'depends_on')
 }
 
 function adaptRestart(context: RuleContext): void {
@@ -134,7 +97,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
   const { way } = context.propose({
     key: 'deploy',
     idSuffix: 'deploy.restart_policy',
-    effect: isOneOff ? 'changed' : 'asked',
+    effect: 'changed',
     title: (choice) =>
       choice.way === 'once'
         ? 'The restart policy becomes “on-failure”, so the service is not restarted after it succeeds'

@@ -27,7 +27,7 @@ export function adaptMounts(context: RuleContext): void {
   adaptMemoryMounts(context)
   const mounts = seqIn(context.node, 'volumes')
   if (mounts !== null) {
-    const adaptedMounts = mounts.items.flatMap((item, index) => adaptMount(context, item, index))
+    const adaptedMounts = mounts.items.flatMap((item) => adaptMount(context, item))
     if (adaptedMounts.length === 0 && mounts.items.length > 0) dropKey(context.node, 'volumes')
     else mounts.items = adaptedMounts
   }
@@ -56,12 +56,12 @@ export function adaptMounts(context: RuleContext): void {
 const isRelative = (source: string): boolean =>
   source === '.' || source === '..' || /^\.{1,2}\//.test(source) || source.startsWith('~')
 
-function adaptMount(context: RuleContext, item: unknown, index: number): readonly unknown[] {
+function adaptMount(context: RuleContext, item: unknown): readonly unknown[] {
   const type = isMap(item) ? expandVariables(context, textIn(item, 'type') ?? '') : null
   if (type !== null && !['bind', 'volume', 'tmpfs', 'npipe', 'cluster'].includes(type)) {
     const { on } = context.propose({
       key: 'volumes',
-      idSuffix: `volumes.${index}`,
+      idSuffix: `volumes.${targetOf(item)}`,
       effect: 'refused',
       title: `A mount of type ${type || 'unknown'} is removed because Swarm does not support it`,
       reason: 'Swarm supports volumes, bind mounts, tmpfs mounts and named pipes.',
@@ -71,17 +71,17 @@ function adaptMount(context: RuleContext, item: unknown, index: number): readonl
     })
     return on ? [] : [item]
   }
-  const isSizeConverted = isMap(item) ? adaptTmpfsSize(context, item, index) : false
+  const isSizeConverted = isMap(item) ? adaptTmpfsSize(context, item) : false
   if (isSizeConverted) return [item]
   const mount = resolveMount(context, item)
   if (mount === null) return [item]
   // A Windows container has a Windows target, and its node may have the folder.
   const isDesktopFolder = hasDriveLetter(mount.source) && mount.target.startsWith('/')
-  return isRelative(mount.source) || isDesktopFolder ? adaptRelativeBind(context, item, index, mount) : [item]
+  return isRelative(mount.source) || isDesktopFolder ? adaptRelativeBind(context, item, mount) : [item]
 }
 
 /** Converts a size such as `64m` to bytes, as stack files require. Returns true if the size was converted. */
-function adaptTmpfsSize(context: RuleContext, item: YAMLMap, index: number): boolean {
+function adaptTmpfsSize(context: RuleContext, item: YAMLMap): boolean {
   const tmpfs = valueOf(item, 'tmpfs')
   if (!isMap(tmpfs)) return false
   const size = expandVariables(context, textIn(tmpfs, 'size') ?? '')
@@ -89,7 +89,7 @@ function adaptTmpfsSize(context: RuleContext, item: YAMLMap, index: number): boo
   if (/^\d+$/.test(size) || bytes === null) return false
   context.propose({
     key: 'volumes',
-    idSuffix: `volumes.${index}.tmpfs.size`,
+    idSuffix: `volumes.${targetOf(item)}.tmpfs.size`,
     effect: 'changed',
     title: `The size ${size} is converted to bytes`,
     reason: 'Stack files require the tmpfs size in bytes.',

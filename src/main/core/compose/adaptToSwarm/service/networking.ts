@@ -57,7 +57,7 @@ export function adaptNetworking(context: RuleContext): void {
   }
   const ports = seqIn(context.node, 'ports')
   if (ports !== null) {
-    const adaptedPorts = ports.items.flatMap((item, index) => adaptPort(context, item, index))
+    const adaptedPorts = ports.items.flatMap((item) => adaptPort(context, item))
     if (adaptedPorts.length === 0 && ports.items.length > 0) dropKey(context.node, 'ports')
     else ports.items = adaptedPorts
   }
@@ -115,7 +115,7 @@ function adaptNetworkMode(context: RuleContext): void {
   if (mode === 'host' || mode === 'none') {
     const { on, way } = context.propose({
       key,
-      effect: 'asked',
+      effect: 'changed',
       title: (choice) =>
         choice.way === 'overlay'
           ? `“network_mode: ${mode}” is removed, so the service joins the stack’s network`

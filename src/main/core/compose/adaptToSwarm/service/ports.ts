@@ -1,9 +1,16 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
-import { DATABASE_PORT_RISK, isDatabasePort } from '../../../../../shared/databases/databasePorts.ts'
-import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
+import {
+  DATABASE_PORT_RISK,
+  isDatabaseImage,
+  isDatabasePort,
+} from '../../../../../shared/databases/databasePorts.ts'
+import { definitionsOf, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
+  ensureMap,
+  mapIn,
+  seqIn,
   hasKey,
   pairOf,
   setKey,
@@ -13,6 +20,9 @@ import {
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { lowerFirst } from '../../../../../shared/text/strings.ts'
+
+const BROKER_IMAGES =
+  /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 
 const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
 const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
@@ -26,27 +36,27 @@ const colon = /:(?![^{]*\})(?![^[]*\])/
 /** Scalars created by adaptation rules have no `type`, and count as unquoted. */
 const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
 
+/** Identifies a port by its mapping as written, such as `ports.8080:80`. */
+function portId(item: unknown): string {
+  if (!isMap(item)) return `ports.${textOf(item) ?? ''}`
+  const protocol = textIn(item, 'protocol')
+  return `ports.${['host_ip', 'published', 'target'].flatMap((key) => textIn(item, key) ?? []).join(':')}${protocol ? `/${protocol}` : ''}`
+}
+
 /** Returns the adapted port, or an empty list if it is removed. */
-export function adaptPort(context: RuleContext, item: unknown, index: number): readonly unknown[] {
+export function adaptPort(context: RuleContext, item: unknown): readonly unknown[] {
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
     if (hasKey(item, 'host_ip')) {
-      const { way } = proposePortBinding(
-        context,
-        item,
-        index,
-        address ?? '',
-        textIn(item, 'target') ?? '',
-        false,
-      )
+      const { way } = proposePortBinding(context, item, address ?? '', textIn(item, 'target') ?? '', false)
       if (way === 'inside') return []
       dropKey(item, 'host_ip')
-    } else if (proposePrivatePort(context, item, index, textIn(item, 'target') ?? '')) return []
+    } else if (proposePrivatePort(context, item, textIn(item, 'target') ?? '')) return []
     for (const key of ['name', 'app_protocol']) {
       if (!hasKey(item, key)) continue
       context.propose({
         key: 'ports',
-        idSuffix: `ports.${index}.${key}`,
+        idSuffix: `${portId(item)}.${key}`,
         effect: 'dropped',
         title: `The “${key}” key of port ${textIn(item, 'target') ?? ''} is dropped`,
         reason: 'Stack files do not support this key. It has no effect on how the port works.',
@@ -60,7 +70,7 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
     if (text !== null && isQuoted(published) && /^\d+$/.test(text)) {
       context.propose({
         key: 'ports',
-        idSuffix: `ports.${index}.published`,
+        idSuffix: `${portId(item)}.published`,
         effect: 'changed',
         title: `The published port ${text} is converted to a number`,
         reason: 'Stack files require an unquoted number here.',
@@ -71,7 +81,7 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
     } else if (text !== null && /^\d+-\d+$/.test(text)) {
       context.propose({
         key: 'ports',
-        idSuffix: `ports.${index}.published`,
+        idSuffix: `${portId(item)}.published`,
         effect: 'refused',
         title: `The port range ${text} is replaced with its first port`,
         reason: 'Compose picks a free port from the range. A Swarm service uses the same port on all nodes.',
@@ -83,10 +93,9 @@ export function adaptPort(context: RuleContext, item: unknown, index: number): r
     return [item]
   }
   const segments = splitPort(context, textOf(item) ?? '')
-  if (segments.length !== 3)
-    return proposePrivatePort(context, item, index, segments.at(-1) ?? '') ? [] : [item]
+  if (segments.length !== 3) return proposePrivatePort(context, item, segments.at(-1) ?? '') ? [] : [item]
   const [address = '', published = '', target = ''] = segments
-  const { on, way } = proposePortBinding(context, item, index, address, target, true)
+  const { on, way } = proposePortBinding(context, item, address, target, true)
   if (!on) return [item]
   if (way === 'inside') return []
   if (isScalar(item)) item.value = published === '' ? target : `${published}:${target}`
@@ -104,26 +113,23 @@ function splitPort(context: RuleContext, text: string): readonly string[] {
 
 function isDatabaseTarget(context: RuleContext, target: string): boolean {
   if (context.stack.keepsDatabasePorts) return false
-  const image =
-    definitionsOf(context)
-      .flatMap(({ node }) => textIn(node, 'image') ?? [])
-      .at(-1) ?? ''
   const port = parseInt(expandVariables(context, target).split(colon).at(-1) ?? '', 10)
-  return isDatabasePort({ image: expandVariables(context, image), labels: {} }, port)
+  return isDatabasePort({ image: imageOf(context), labels: {} }, port)
 }
 
 /** If the port is a database port, proposes to stop publishing it. Returns true if the port is removed. */
-function proposePrivatePort(context: RuleContext, item: unknown, index: number, target: string): boolean {
+function proposePrivatePort(context: RuleContext, item: unknown, target: string): boolean {
   if (!isDatabaseTarget(context, target)) return false
   return context.propose({
     key: 'ports',
-    idSuffix: `ports.${index}`,
+    idSuffix: portId(item),
     effect: 'asked',
     title: ({ on }) => `Database port ${target} ${on ? 'is no longer' : 'stays'} published`,
     reason: databaseReason,
     hint: 'Services on the same network can connect without a published port.',
     ways: [internalOnly, { ...everywhere, label: 'Keep publishing the port' }],
     noOpOption: everywhere.id,
+    report: ({ on }) => (on ? ['note', 'portLeftOut'] : undefined),
     at: item,
   }).on
 }
@@ -131,7 +137,6 @@ function proposePrivatePort(context: RuleContext, item: unknown, index: number, 
 function proposePortBinding(
   context: RuleContext,
   item: unknown,
-  index: number,
   raw: string,
   target: string,
   switchable: boolean,
@@ -142,7 +147,7 @@ function proposePortBinding(
   const isWildcardAddress = !isDatabase && ['', '0.0.0.0', '::', '[::]'].includes(address)
   return context.propose({
     key: 'ports',
-    idSuffix: `ports.${index}`,
+    idSuffix: portId(item),
     effect: isWildcardAddress ? 'changed' : 'asked',
     title: ({ way }) =>
       way === 'inside'
@@ -163,6 +168,29 @@ function proposePortBinding(
       : isLoopback || isDatabase
         ? [internalOnly, everywhere]
         : [everywhere, internalOnly],
+    report: ({ on, way }) => {
+      if (!on || isWildcardAddress) return undefined
+      if (way === 'inside') return [isDatabase ? 'note' : 'warning', 'portLeftOut']
+      return isLoopback || isDatabase ? undefined : ['warning', 'portAddress']
+    },
     at: item,
   })
+}
+
+/** Must run after the ports are adapted, because the routing mesh needs a virtual IP. */
+export function adaptEndpointMode(context: RuleContext): void {
+  const image = imageOf(context)
+  if (!isDatabaseImage({ image, labels: {} }) && !BROKER_IMAGES.test(image)) return
+  const needsNoChange = ({ node }: RuleContext): boolean =>
+    hasKey(mapIn(node, 'deploy'), 'endpoint_mode') ||
+    (seqIn(node, 'ports')?.items ?? []).some((port) => !isMap(port) || textIn(port, 'mode') !== 'host')
+  if (definitionsOf(context).some(needsNoChange)) return
+  const { on } = context.propose({
+    key: 'deploy',
+    idSuffix: 'deploy.endpoint_mode',
+    effect: 'changed',
+    title: 'The service’s name resolves directly to its containers (dnsrr)',
+    reason: 'A virtual IP drops connections that are idle for 15 minutes.',
+  })
+  if (on) setKey(ensureMap(context.node, 'deploy'), 'endpoint_mode', plainScalar('dnsrr'))
 }

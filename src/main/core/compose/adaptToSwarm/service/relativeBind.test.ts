@@ -33,7 +33,7 @@ describe('source code that is mounted into a service with a build section', () =
   })
 
   it('stays mounted if the user chooses so', () => {
-    const choices = { 'services.web.volumes.0': { way: 'local' } }
+    const choices = { 'services.web.volumes./code': { way: 'local' } }
     expect(adaptMount('build: .', '.:/code', {}, choices).uses.volumes).toEqual(['data:/code'])
   })
 

@@ -3,7 +3,8 @@ import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import type { StackFile } from '../../../../../shared/model/swarm/stack.ts'
 import { capitalize } from '../../../../../shared/text/strings.ts'
-import { hasDriveLetter } from '../../load/paths.ts'
+import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
@@ -21,6 +22,7 @@ import {
   plainScalar,
   dropKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { buildContextOf } from './build.ts'
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
@@ -34,7 +36,7 @@ export function dropOverriddenMounts(context: RuleContext): void {
   const definitions = definitionsOf(context)
   const laterDefinitions = definitions.slice(definitions.indexOf(context) + 1)
   if (mounts === null || laterDefinitions.length === 0) return
-  const remainingMounts = mounts.items.filter((item, index) => {
+  const remainingMounts = mounts.items.filter((item) => {
     const overrides = (each: unknown): boolean =>
       targetOf(each) === targetOf(item) && (isRelativeBind(context, each) || isRelativeBind(context, item))
     const override = laterDefinitions.findLast(
@@ -43,7 +45,7 @@ export function dropOverriddenMounts(context: RuleContext): void {
     if (override === undefined) return true
     context.propose({
       key: 'volumes',
-      idSuffix: `volumes.${index}.covered`,
+      idSuffix: `volumes.${targetOf(item)}.covered`,
       effect: 'dropped',
       title: `${parseMount(context, item)?.source ?? 'The mount'} at ${targetOf(item)} is overridden by ${override.file.path}`,
       reason: 'If several files define a mount at the same path, the last file wins.',
@@ -76,8 +78,8 @@ const nonCodePattern =
 /**
  * Makes the path relative to the service's build context. Returns null if the path is outside the context.
  */
-function pathInBuild({ stack, service }: RuleContext, projectPath: string): string | null {
-  const context = stack.buildContexts.get(service ?? '')
+function pathInBuild(rule: RuleContext, projectPath: string): string | null {
+  const context = buildContextOf(rule)
   if (projectPath === context) return ''
   if (context === '.') return /^\.\.(\/|$)/.test(projectPath) ? null : projectPath
   return projectPath.startsWith(`${context}/`) ? projectPath.slice(`${context}/`.length) : null
@@ -91,17 +93,14 @@ interface RelativeBind extends Mount {
   readonly isOneFile: boolean
   /** The path in the service's build context, or null. */
   readonly inBuild: string | null
+  /** The absolute path, if the Engine runs on the computer that has the project's folder. */
+  readonly localPath: string | null
 }
 
 /** Returns the mount's replacement. An empty list removes the mount. */
-export function adaptRelativeBind(
-  context: RuleContext,
-  item: unknown,
-  index: number,
-  mount: Mount,
-): readonly unknown[] {
+export function adaptRelativeBind(context: RuleContext, item: unknown, mount: Mount): readonly unknown[] {
   const bind = inspectBind(context, mount)
-  const choice = proposeReplacement(context, item, index, bind)
+  const choice = proposeReplacement(context, item, bind)
   return choice.on ? replaceBind(context, item, bind, choice) : [item]
 }
 
@@ -111,7 +110,25 @@ function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
   const files = filesIn(context, projectPath)
   const isOneFile = files.some((file) => file.path === projectPath)
   const inBuild = path.startsWith('~') || hasDriveLetter(path) ? null : pathInBuild(context, projectPath)
-  return { ...mount, path, projectPath, files, isOneFile, inBuild }
+  return {
+    ...mount,
+    path,
+    projectPath,
+    files,
+    isOneFile,
+    inBuild,
+    localPath: findLocalPath(context, path, projectPath),
+  }
+}
+
+function findLocalPath({ stack }: RuleContext, path: string, projectPath: string): string | null {
+  const { origin } = stack.source
+  if (!stack.asProject?.isLocal || stack.asProject.origin !== 'folder' || origin === undefined) return null
+  if (hasDriveLetter(path)) return path
+  const [base, relative] = path.startsWith('~')
+    ? [origin.home, `.${path.slice(1)}`]
+    : [origin.folder, projectPath]
+  return resolveInFolder(hasDriveLetter(base) ? base.replaceAll('\\', '/') : base, relative)
 }
 
 const isCode = ({ inBuild, target }: RelativeBind): boolean =>
@@ -127,6 +144,10 @@ const isOnlyRead = ({ readOnly, path, target, files, isOneFile }: RelativeBind):
     files.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
 
 function chooseDefaultWay(context: RuleContext, bind: RelativeBind): string {
+  if (bind.localPath !== null)
+    return bind.isOneFile && !isCode(bind) && canStoreInSwarm(context, bind.files) && isOnlyRead(bind)
+      ? 'configs'
+      : 'bind'
   if (isCode(bind)) return 'out'
   const previous = context.stack.mounted.get(bind.path)?.way
   if (previous) return previous
@@ -134,13 +155,14 @@ function chooseDefaultWay(context: RuleContext, bind: RelativeBind): string {
   return bind.isOneFile || /\.[a-z]{1,5}$/.test(bind.path) ? 'bind' : 'local'
 }
 
-function proposeReplacement(context: RuleContext, item: unknown, index: number, bind: RelativeBind): Choice {
+function proposeReplacement(context: RuleContext, item: unknown, bind: RelativeBind): Choice {
   const { source, files, inBuild } = bind
   const objectsLabel = describeFileObjects(files)
+  const way = chooseDefaultWay(context, bind)
   return context.propose({
     key: 'volumes',
-    idSuffix: `volumes.${index}`,
-    effect: 'asked',
+    idSuffix: `volumes.${targetOf(item)}`,
+    effect: way === 'out' ? 'dropped' : way === 'configs' || bind.localPath !== null ? 'changed' : 'asked',
     title: (selected) => {
       const savedShare = findSavedShare(context, selected.way)
       return `${source} ${savedShare === null ? bindTitle(selected.way, objectsLabel, selected.text) : `becomes a volume on the share ${savedShare.name}`}`
@@ -166,8 +188,9 @@ function proposeReplacement(context: RuleContext, item: unknown, index: number, 
       ...shareChoices(context),
       { id: 'bind', label: 'A folder on the node' },
     ],
-    way: chooseDefaultWay(context, bind),
-    text: '',
+    way,
+    text: bind.localPath ?? '',
+    report: (choice) => (choice.way === 'out' ? ['note', 'mountLeftOut'] : undefined),
     textFor: ['nfs', 'cifs', 'bind'],
     at: item,
   })
@@ -194,7 +217,8 @@ function replaceBind(
     return []
   }
   if (way === 'bind') {
-    const nodePath = pathOnNodes(stack, path, enteredText)
+    const nodePath =
+      enteredText === bind.localPath ? escapeDollars(enteredText) : pathOnNodes(stack, path, enteredText)
     return [withSource(item, `${nodePath}:${target}${formatOptions(options)}`, nodePath)]
   }
   // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
@@ -228,7 +252,9 @@ function filesIn({ stack }: RuleContext, projectPath: string): readonly StackFil
   const files = [...stack.files.values()]
   if (projectPath !== '.')
     return files.filter(({ path }) => path === projectPath || path.startsWith(`${projectPath}/`))
-  return files.filter(({ path }) => !stack.compose.includes(path) && !path.endsWith('.env'))
+  return files.filter(
+    ({ path }) => ![...stack.source.compose, ...stack.compose].includes(path) && !path.endsWith('.env'),
+  )
 }
 
 function bindTitle(option: string | null, objectsLabel: string, text: string | null): string {

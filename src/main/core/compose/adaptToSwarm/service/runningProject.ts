@@ -14,7 +14,7 @@ import {
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { cleanPath, resolveInFolder } from '../../load/paths.ts'
 import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
-import { parseMount, resolveMount } from './parseMount.ts'
+import { parseMount, resolveMount, targetOf } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 
 export function keepRunningProject(context: RuleContext): void {
@@ -32,7 +32,7 @@ export function keepRunningProject(context: RuleContext): void {
     if (cleanPath(path) === cleanPath(source) || (!used && source.startsWith('~'))) continue
     context.propose({
       key: 'volumes',
-      idSuffix: `volumes.${index}`,
+      idSuffix: `volumes.${targetOf(item)}`,
       effect: 'changed',
       title: `${parseMount(context, item)?.source} becomes ${path}`,
       reason: 'The stack will use the project’s files where they are.',

@@ -2,7 +2,6 @@
 // `file` and `external` for them.
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
-import { substitute } from '../../load/substituteVariables.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { nameFromPath } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
@@ -44,6 +43,7 @@ function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', n
             `These variables were not substituted: ${[...unresolved].join(', ')}. Either they are not set, or they are stack variables that may contain secrets. Enter their values in the file manually.`,
           ]),
     ].join(' '),
+    report: () => (unresolved.size > 0 ? ['warning', 'variableUnset'] : undefined),
     switchable: false,
   })
   addFile(context, path, text)
@@ -67,7 +67,7 @@ function interpolateContent(
   const filled = new Set<string>()
   const unresolved = new Set<string>()
   const text = content.replace(variablePattern, (raw) => {
-    const { text: value, uses, issues } = substitute(raw, stack.lookup)
+    const { text: value, uses, issues } = stack.substitute(raw, stack.lookup)
     const isUnresolved = uses.some(({ name, fallback }) => {
       const variableValue = stack.lookup(name)
       return variableValue === undefined
@@ -76,7 +76,7 @@ function interpolateContent(
           variableValue === `\${${name}}` ||
             (dotEnvValues.get(name) !== variableValue && mayBeSecret(name, variableValue))
     })
-    const isNested = raw.includes('{', 2)
+    const isNested = !stack.asProject && raw.includes('{', 2)
     if (isUnresolved || isNested || issues.some(({ kind }) => kind !== 'foreign')) {
       unresolved.add(raw)
       return raw
@@ -91,13 +91,14 @@ function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs
   const { node, stack } = context
   const variableName = textIn(node, 'environment') ?? ''
   const value = stack.source.env[variableName] ?? dotEnvOf(stack.source).get(variableName) ?? null
+  const isKnown = stack.asProject !== undefined && value !== null
   const noun = kind === 'secrets' ? 'secret' : 'config'
   const external = { id: 'external', label: `A ${noun} that already exists in the swarm` }
   const file = { id: 'file', label: `A file that contains the value of ${variableName}` }
   const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
   const { way } = context.propose({
     key: 'environment',
-    effect: 'asked',
+    effect: isKnown ? 'changed' : 'asked',
     title: (choice) =>
       choice.way === 'file'
         ? `The ${noun} ${name} will be read from the file ${path}`
@@ -107,7 +108,7 @@ function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs
       choice.way === 'file' ? '' : `Create the ${noun} ${name} before the stack is deployed.`,
     switchable: false,
     ways: value === null ? [external] : [external, file],
-    way: 'external',
+    way: isKnown ? 'file' : 'external',
   })
   dropKey(node, 'environment')
   if (way === 'file' && value !== null) {

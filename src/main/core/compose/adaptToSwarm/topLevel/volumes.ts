@@ -28,7 +28,7 @@ export function adaptVolume(context: RuleContext, name: string): void {
   const { on, way, text } = context.propose({
     key: folder === null ? 'volumes' : 'driver_opts',
     idSuffix: 'driver',
-    effect: 'asked',
+    effect: folder === null ? 'changed' : 'asked',
     title: (choice) => {
       const saved = findSavedShare(context, choice.way)
       if (saved !== null) return `The volume ${name} is stored on the share ${saved.name}`

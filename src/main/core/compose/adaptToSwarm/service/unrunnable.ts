@@ -1,0 +1,96 @@
+// Refuses a service that would not work as written, unless the user leaves it out or accepts the loss.
+import { joinNames } from '../../../../../shared/text/strings.ts'
+import { getPath } from '../../../../../shared/util/json.ts'
+import { keyOf, mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { isRepositoryUrl } from '../relativePaths.ts'
+import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { buildSectionOf } from './build.ts'
+
+const ANY = /./
+const OTHER_CONTAINER = /^(service|container):/
+const REMOTE_CONTEXT = 'a remote build context'
+
+/** Key paths, and the values that Swarm cannot provide. `*` stands for each of the service's networks. */
+const REQUIREMENTS: readonly (readonly [path: string, value: RegExp])[] = [
+  ['devices', ANY],
+  ['gpus', ANY],
+  ['deploy.resources.reservations.devices', ANY],
+  ['privileged', /^(true|yes|y|on)$/i],
+  ['network_mode', OTHER_CONTAINER],
+  ['pid', OTHER_CONTAINER],
+  ['ipc', OTHER_CONTAINER],
+  ['networks.*.ipv4_address', ANY],
+  ['networks.*.ipv6_address', ANY],
+  ['runtime', /^(?!runc$)./],
+  ['pre_start', ANY],
+  ['build.secrets', ANY],
+  ['build.ssh', ANY],
+  ['build.additional_contexts', ANY],
+]
+
+/** Returns true if the service is left out. Call it once for each service. */
+export function adaptUnrunnable(context: RuleContext): boolean {
+  const found = findRequirements(context)
+  const { context: folder } = buildSectionOf(context) ?? {}
+  const isRemote =
+    !context.stack.project && typeof folder === 'string' && isRepositoryUrl(expandVariables(context, folder))
+  if (found.length === 0 && !isRemote) return false
+  const needs = joinNames([
+    ...new Set(found.map(({ label }) => label)),
+    ...(isRemote ? [REMOTE_CONTEXT] : []),
+  ])
+  const name = context.service ?? ''
+  const titles: Record<string, string> = {
+    refuse: `${name} cannot be deployed, because it needs ${needs}`,
+    omit: `${name} is left out, because it needs ${needs}`,
+    accept: `${name} runs without ${needs}`,
+  }
+  const { way } = (found[0]?.definition ?? context).propose({
+    id: `services.${name}`,
+    key: found[0]?.path[0] ?? 'build',
+    effect: 'refused',
+    title: (choice) => titles[choice.way ?? ''] ?? '',
+    reason: `${isRemote || /^build|pre_start/.test(found[0]?.path[0] ?? '') ? 'Swarmdeck' : 'Swarm'} does not support ${needs}.`,
+    hint: (choice) =>
+      choice.way !== 'refuse'
+        ? ''
+        : `Leave ${name} out and run it with Compose, or ${isRemote ? 'clone the repository into the project' : `deploy it without ${needs}`}.`,
+    switchable: false,
+    ways: [
+      { id: 'refuse', label: 'Do not deploy the project' },
+      { id: 'omit', label: `Leave ${name} out` },
+      ...(isRemote ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
+    ],
+    report: (choice) => [choice.way === 'refuse' ? 'error' : 'warning', 'cannotRun'],
+    at: found[0]?.at,
+  })
+  for (const { path } of found) dropEverywhere(context, ...path)
+  return way === 'omit'
+}
+
+/** Keys with a harmless value, such as `privileged: false`, are removed without a warning. */
+function findRequirements(context: RuleContext) {
+  const definitions = definitionsOf(context)
+  const networks = definitions
+    .flatMap(({ node }) => mapIn(node, 'networks')?.items ?? [])
+    .map(({ key }) => keyOf(key))
+  return REQUIREMENTS.flatMap(([pattern, unsupported]) => {
+    // A conversion keeps the image that is running.
+    if (context.stack.project && pattern.startsWith('build')) return []
+    return (pattern.includes('*') ? networks : ['']).flatMap((network) => {
+      const path = pattern.split('.').map((key) => (key === '*' ? network : key))
+      const find = ({ node }: RuleContext) => pairOf(mapIn(node, ...path.slice(0, -1)), path.at(-1) ?? '')
+      const definition = definitions.findLast(find)
+      const value = definition && getPath(plainOf(definition.node), ...path)
+      const text =
+        typeof value === 'string' ? expandVariables(context, value) : Object.keys(value ?? {}).join()
+      if (definition === undefined) return []
+      if (!unsupported.test(text)) {
+        if (unsupported !== OTHER_CONTAINER) dropEverywhere(context, ...path)
+        return []
+      }
+      const label = `“${unsupported === OTHER_CONTAINER ? `${pattern}: ${text}` : pattern.replace('networks.*.', '')}”`
+      return [{ path, label, definition, at: find(definition)?.key }]
+    })
+  })
+}

@@ -1,0 +1,42 @@
+// Reads the builds of a translated Compose project, with their variables expanded.
+import { PROJECT_KEY } from '../../../shared/compose/projectRecord.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
+import { optionalField, textOf } from './load/valueReader.ts'
+import { at, entriesOf, itemsOf, placeOf } from './load/yamlTree.ts'
+
+export interface ResolvedBuild {
+  /** Absolute, or relative to the folder of the first Compose file. */
+  readonly context: string
+  /** Relative to the context. Not used if `inline` is set. */
+  readonly dockerfile: string
+  readonly inline?: string
+  readonly target?: string
+  readonly args: Record<string, string>
+}
+
+/** Returns the builds by service. */
+export const resolveBuilds = (source: StackSource): Map<string, ResolvedBuild> =>
+  readBuilds(loadFiles(source))
+
+export function readBuilds({ trees, variables }: LoadedFiles): Map<string, ResolvedBuild> {
+  const builds = entriesOf(at(trees[0], PROJECT_KEY, 'builds')).map(({ key, value: build }) => {
+    const read = (name: string) => textOf(at(build, name)) || undefined
+    // An argument without a value takes the variable of that name. If that is unset, the Dockerfile's default applies.
+    const args = itemsOf(at(build, 'args')).flatMap((item) => {
+      const [name = '', written] = (textOf(item) ?? '').split(/=(.*)/s)
+      if (written === undefined) variables.recordUse(name, null, placeOf(item.span))
+      const value = written ?? variables.lookup(name)
+      return value === undefined ? [] : [[name, value] as const]
+    })
+    const resolved: ResolvedBuild = {
+      context: read('context') ?? '.',
+      dockerfile: read('dockerfile') ?? 'Dockerfile',
+      ...optionalField('inline', read('inline')),
+      ...optionalField('target', read('target')),
+      args: Object.fromEntries(args),
+    }
+    return [key, resolved] as const
+  })
+  return new Map(builds)
+}
