@@ -34,8 +34,6 @@ const projectNote = z.object({
   code: z.string(),
   message: z.string(),
   hint: z.string(),
-  /** The ID of the adaptation that offers another way. */
-  choice: z.string().optional(),
   /** In the user's file. Only errors have one, so that a moved line does not change a deployed file. */
   place: composeLocation
     .extend({ line: position, column: position, endLine: position, endColumn: position })

@@ -292,6 +292,8 @@ export interface FoundVolume {
   readonly options: Readonly<Record<string, string>>
   /** A fingerprint of the volume's password. It lets callers compare passwords without seeing them. */
   readonly passwordMark: string
+  /** The digest of a project's files, if they were copied into the volume. */
+  readonly folderDigest?: string | undefined
 }
 
 /** Volumes by node ID. Unreachable nodes have no entry. */

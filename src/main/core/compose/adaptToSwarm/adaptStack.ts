@@ -23,7 +23,7 @@ import { recordBuild } from './service/build.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
 import { adaptMounts } from './service/mounts.ts'
 import { adaptNetworking, recordSharedNetwork } from './service/networking.ts'
-import { dropOverriddenMounts } from './service/relativeBind.ts'
+import { dropOverriddenMounts, recordWritablePaths } from './service/relativeBind.ts'
 import { adaptResources } from './service/resources.ts'
 import { adaptSettings } from './service/settings.ts'
 import { adaptLifecycle, proposeRestartPolicy, recordOneOffServices } from './service/lifecycle.ts'
@@ -36,7 +36,7 @@ import { adaptVersions } from './topLevel/version.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
 import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
 import { keyOf, mapIn, dropKey, hasKey, textIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
-import { adaptEndpointMode } from './service/ports.ts'
+import { adaptEndpoints } from './service/ports.ts'
 import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
 import { adaptOverride, proposeRegistry, writeRecord } from './topLevel/project.ts'
@@ -116,6 +116,7 @@ export function adaptStack(
         runOnce: new Set(),
         networkSharers: new Map(),
         builds: new Map(),
+        writablePaths: new Set(),
         mounted: new Map(),
         keepsDatabasePorts,
         project,
@@ -160,9 +161,15 @@ function adaptFiles(stack: AdaptContext, variables: Record<string, string>): voi
     for (const definition of definitions) rule(definition)
   for (const service of listServices()) recordBuild(service)
   if (stack.asProject) adaptStartOrder(listServices(), omitted)
-  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, keepRunningProject, adaptService])
+  for (const rule of [
+    adaptVolumesFrom,
+    dropOverriddenMounts,
+    recordWritablePaths,
+    keepRunningProject,
+    adaptService,
+  ])
     for (const definition of remaining) rule(definition)
-  if (stack.asProject) for (const service of listServices()) adaptEndpointMode(service)
+  if (stack.asProject) adaptEndpoints(listServices())
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
   // If no rule changed anything, the files were already written for Swarm, so skip the optional suggestions

@@ -1,5 +1,7 @@
 // Generates names for the volumes and configs that are added when a file is adapted to Swarm.
+import { hash } from 'node:crypto'
 import type { YAMLMap } from 'yaml'
+import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { hasKey, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
 
 const PATH_PREFIX = /^(?:[a-z]:)?[./~]*/i
@@ -35,3 +37,9 @@ export const pathOnNodes = (stack: string, path: string, enteredPath: string): s
  * volume at deploy time.
  */
 export const folderLabel = 'swarmdeck.folder'
+
+/** The label on such a volume whose value is the digest of the copied files. */
+export const folderDigestLabel = 'swarmdeck.folder-digest'
+
+export const digestFiles = (files: readonly StackFile[]): string =>
+  hash('sha256', JSON.stringify(files.map(({ path, text }) => `${path}\0${text}`).toSorted())).slice(0, 8)

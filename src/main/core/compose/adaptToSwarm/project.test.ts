@@ -64,7 +64,7 @@ it('asks nothing about an ordinary project, and leaves no problem', () => {
     questions: [],
     problems: [],
     name: 'notes',
-    notes: ['note mountLeftOut'],
+    notes: ['note mountLeftOut', 'note routingMesh'],
   })
 })
 
@@ -354,7 +354,7 @@ describe('ports', () => {
         'db: { image: postgres, ports: ["5432:5432"] }',
       ),
     )
-    expect(notes).toEqual(['warning portLeftOut', 'note portLeftOut'])
+    expect(notes).toEqual(['warning portLeftOut', 'note portLeftOut', 'note routingMesh'])
   })
 
   it('keep a stored choice if the list changes', () => {
@@ -408,6 +408,21 @@ it('keeps mounted folders as bind mounts on this computer only', () => {
   expect(translate(text, options).services['web']?.volumes).toMatchObject([
     { type: 'volume', target: '/media' },
   ])
+})
+
+it('names a volume after its files, unless a service can write to it', () => {
+  const listVolumes = (page: string, mode: string) => {
+    const others = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`site/${index}.html`, page]))
+    const text = services(
+      'web: { image: web, volumes: ["./site:/www:ro"] }',
+      `cms: { image: cms, volumes: ["./site/:/www:${mode}"] }`,
+    )
+    return Object.keys(translate(text, { others }).file?.volumes ?? {})
+  }
+  expect(listVolumes('a', 'ro')).toEqual([expect.stringMatching(/^site_\w{8}$/)])
+  expect(listVolumes('a', 'ro')).toEqual(listVolumes('a', 'ro'))
+  expect(listVolumes('a', 'ro')).not.toEqual(listVolumes('b', 'ro'))
+  expect(listVolumes('a', 'rw')).toEqual(['site'])
 })
 
 it('reads a secret from its variable', () => {

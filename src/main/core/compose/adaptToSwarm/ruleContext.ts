@@ -87,6 +87,8 @@ export interface AdaptContext {
   /** Maps a service to the services that share its network namespace. */
   readonly networkSharers: Map<string, ReadonlySet<string>>
   readonly builds: Map<string, ProjectBuild>
+  /** The project paths that a service mounts with write access. */
+  readonly writablePaths: Set<string>
   /**
    * How each relative bind mount was converted, by path. Other services that mount the same path reuse the
    * conversion.
@@ -226,19 +228,11 @@ export function createRuleContext(
   }
 }
 
-function toNote(
-  { id, service, title, reason, hint, ways, place }: Adaptation,
-  severity: ProjectNote['severity'],
-  code: string,
-): ProjectNote {
-  return {
-    severity,
-    code,
-    message: `${service === null || title.startsWith(`${service} `) ? '' : `${service}: `}${title}.`,
-    hint: `${reason} ${hint}`.trim(),
-    choice: ways.length > 0 ? id : undefined,
-    place: (severity === 'error' && place) || undefined,
-  }
+function toNote(adaptation: Adaptation, severity: ProjectNote['severity'], code: string): ProjectNote {
+  const { service, title, reason, hint, place } = adaptation
+  const message = `${service === null || title.startsWith(`${service} `) ? '' : `${service}: `}${title}.`
+  const note = { severity, code, message, hint: `${reason} ${hint}`.trim() }
+  return severity === 'error' && place !== null ? { ...note, place } : note
 }
 
 /** Returns the first source position found in `nodes`. YAML nodes that a rule created have no position. */

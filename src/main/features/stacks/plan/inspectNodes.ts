@@ -1,5 +1,6 @@
 // Queries each node for the stack's volumes, networks, host paths and images, and for containers that use its ports.
 // Managers do not have this information. Slow nodes are skipped.
+import { folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { ActionTools, FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { stackOf } from '../../../core/docker/fieldSchemas.ts'
@@ -166,7 +167,10 @@ export async function inspectNodes(
       nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
         const owner = stackOf(labels)
         if (owner !== stack && !names.has(name)) return []
-        return [{ name, stack: owner, options: optionsWithDriver(driver, options), passwordMark }]
+        const folderDigest = labels[folderDigestLabel]
+        return [
+          { name, stack: owner, options: optionsWithDriver(driver, options), passwordMark, folderDigest },
+        ]
       }),
     )
   }

@@ -1,4 +1,5 @@
 // Loads a stack's files, creates a deploy plan from them, and keeps the plan in memory until it is deployed.
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type {
   ComposeProblem,
@@ -64,6 +65,7 @@ export async function planSource(
       ...(pinned?.findings ?? []),
       ...findHistoryProblems(source, planning),
       ...unpinned.problems.filter(({ severity }) => severity === 'warning').map(toFinding),
+      ...listProjectNotes(source),
     ],
   })
 
@@ -181,3 +183,11 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   item: null,
   place,
 })
+
+const listProjectNotes = (source: StackSource): PlanFinding[] =>
+  readProjectRecord(source)?.notes.map((note) => ({
+    ...note,
+    code: `compose.${note.code}`,
+    item: null,
+    place: null,
+  })) ?? []

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { sampleNode } from '../../../../testing/shared/samples.ts'
 import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import { planVolumeFiles } from './planVolumeFiles.ts'
 
 const nodes = ['node1', 'node2'].map((hostname) => sampleNode({ id: `id-${hostname}`, hostname }))
@@ -71,4 +72,24 @@ test('warns if a volume will start without its files', () => {
   expect(messages(files, new Map())).toEqual([
     'The volume shop_site will start empty: node2 cannot be reached.',
   ])
+})
+
+test('warns if a project’s folder has changed since it was copied', () => {
+  const record = { path: 'compose.yml', text: 'x-swarmdeck: { origin: folder }', encoding: 'utf8' as const }
+  const plan = (verb: PlanItem['verb'], folder: typeof files, volumes: VolumesByNode) =>
+    planVolumeFiles(
+      [item(verb)],
+      [web],
+      { files: [record, ...folder], compose: [record.path] },
+      nodes,
+      volumes,
+    )
+  const folderDigest = plan('create', files, seen).fills[0]?.volume.labels['swarmdeck.folder-digest']
+  const volume = { name: 'shop_site', stack: 'shop', options: {}, passwordMark: '' }
+  const codes = (folder: typeof files, found: FoundVolume = { ...volume, folderDigest }) =>
+    plan('leave', folder, new Map([['id-node2', [found]]])).findings.map(({ code }) => code)
+
+  const changed = [...files, file('site/new.html')]
+  expect(codes(changed)).toEqual(['plan.volumeStale'])
+  expect([codes(files), codes([]), codes(changed, volume)]).toEqual([[], [], []])
 })

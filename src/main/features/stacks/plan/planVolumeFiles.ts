@@ -1,9 +1,14 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding, PlanItem, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import { folderLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import {
+  digestFiles,
+  folderDigestLabel,
+  folderLabel,
+} from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { FillVolumeOptions } from '../../storage/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
@@ -31,12 +36,23 @@ export function planVolumeFiles(
   nodeVolumes: VolumesByNode,
 ): VolumeFilesPlan {
   const planned = items.map((item) => {
-    const mounts =
-      item.verb === 'create' ? services.flatMap((service) => findFolderMount(service, item.name) ?? []) : []
+    const mounts = services.flatMap((service) => findFolderMount(service, item.name) ?? [])
     const [firstMount] = mounts
     if (firstMount === undefined) return { item, findings: [], fills: [] }
     const { folder, fitting: _, ...fillOptions } = firstMount
-    const folderFiles = filesIn(folder, source)
+    const record = readProjectRecord(source)
+    const folderFiles = filesIn(folder, { ...source, compose: [...source.compose, ...(record?.files ?? [])] })
+    const digest = digestFiles(folderFiles)
+    if (item.verb !== 'create') {
+      // A revision does not store the folder's files, so there is nothing to compare in a rollback.
+      const copies =
+        folderFiles.length === 0
+          ? []
+          : [...nodeVolumes.values()].flat().filter(({ name }) => name === item.name)
+      const isStale = copies.some(({ folderDigest = digest }) => folderDigest !== digest)
+      return { item, findings: isStale ? [staleVolumeWarning(item.name, folder)] : [], fills: [] }
+    }
+    if (record !== null) fillOptions.volume.labels[folderDigestLabel] = digest
     const eligibleNodes = nodes.filter(({ id }) =>
       mounts.every(({ fitting }) => fitting(nodes).some((each) => each.id === id)),
     )
@@ -74,6 +90,16 @@ function filesIn(folder: string, { files, compose }: Pick<StackSource, 'files' |
     file.path.startsWith(`${folder}/`) ? [{ ...file, path: file.path.slice(folder.length + 1) }] : [],
   )
 }
+
+const staleVolumeWarning = (volume: string, folder: string): PlanFinding => ({
+  severity: 'warning',
+  code: 'plan.volumeStale',
+  message: `The folder ${folder} has changed, but the volume ${volume} keeps the old files.`,
+  hint: 'If the services only read these files, add “:ro” to the folder’s mounts, and each deploy will update them. If the volume holds their data, it is right to keep it.',
+  item: volume,
+  kind: 'volume',
+  place: null,
+})
 
 const emptyVolumeWarning = (
   volume: string,

@@ -19,7 +19,7 @@ import {
   valueOf,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { lowerFirst } from '../../../../../shared/text/strings.ts'
+import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
 
 const BROKER_IMAGES =
   /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
@@ -177,14 +177,27 @@ function proposePortBinding(
   })
 }
 
+const usesMesh = (context: RuleContext): boolean =>
+  definitionsOf(context).some(({ node }) =>
+    seqIn(node, 'ports')?.items.some((port) => !isMap(port) || textIn(port, 'mode') !== 'host'),
+  )
+
 /** Must run after the ports are adapted, because the routing mesh needs a virtual IP. */
-export function adaptEndpointMode(context: RuleContext): void {
+export function adaptEndpoints(services: readonly RuleContext[]): void {
+  for (const context of services) if (!usesMesh(context)) proposeDnsrr(context)
+  const published = services.filter(usesMesh)
+  published[0]?.stack.notes.push({
+    severity: 'note',
+    code: 'routingMesh',
+    message: `The routing mesh hides clients’ addresses from ${joinNames(published.map(({ service }) => service ?? ''))}.`,
+    hint: 'If a service needs them, publish its ports with “mode: host”.',
+  })
+}
+
+function proposeDnsrr(context: RuleContext): void {
   const image = imageOf(context)
   if (!isDatabaseImage({ image, labels: {} }) && !BROKER_IMAGES.test(image)) return
-  const needsNoChange = ({ node }: RuleContext): boolean =>
-    hasKey(mapIn(node, 'deploy'), 'endpoint_mode') ||
-    (seqIn(node, 'ports')?.items ?? []).some((port) => !isMap(port) || textIn(port, 'mode') !== 'host')
-  if (definitionsOf(context).some(needsNoChange)) return
+  if (definitionsOf(context).some(({ node }) => hasKey(mapIn(node, 'deploy'), 'endpoint_mode'))) return
   const { on } = context.propose({
     key: 'deploy',
     idSuffix: 'deploy.endpoint_mode',

@@ -6,7 +6,7 @@ import { capitalize } from '../../../../../shared/text/strings.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
 import { toProjectPath } from '../referencedFiles.ts'
-import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
+import { digestFiles, folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
 import { expandVariables, definitionsOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
@@ -56,6 +56,13 @@ export function dropOverriddenMounts(context: RuleContext): void {
   })
   if (remainingMounts.length === 0) dropKey(node, 'volumes')
   else mounts.items = remainingMounts
+}
+
+export function recordWritablePaths(context: RuleContext): void {
+  for (const item of seqIn(context.node, 'volumes')?.items ?? []) {
+    const mount = resolveMount(context, item)
+    if (mount?.readOnly === false) context.stack.writablePaths.add(toProjectPath(context, mount.source))
+  }
 }
 
 const isRelativeBind = (context: RuleContext, item: unknown): boolean =>
@@ -232,10 +239,17 @@ const formatOptions = (options: readonly string[]): string =>
 
 /** Returns the volume's name. Services that mount the same path in the same way share the volume. */
 function declareVolume(context: RuleContext, bind: RelativeBind, way: string | null, text: string): string {
-  const { mounted, main } = context.stack
+  const { mounted, main, asProject, writablePaths } = context.stack
   const previous = mounted.get(bind.path)
   if (previous?.way === way && previous.volume) return previous.volume
-  const name = uniqueName(main, 'volumes', nameFromPath(bind.path))
+  // A volume is filled only once, so changed files need a new one. That loses nothing if no service writes to it.
+  const isVersioned =
+    asProject && way === 'local' && bind.files.length > 0 && !writablePaths.has(bind.projectPath)
+  const name = uniqueName(
+    main,
+    'volumes',
+    `${nameFromPath(bind.path)}${isVersioned ? `_${digestFiles(bind.files)}` : ''}`,
+  )
   if (previous?.way === way) mounted.set(bind.path, { way, volume: name })
   const labels = mapping({ [folderLabel]: plainScalar(bind.projectPath) })
   const definition =
