@@ -4,14 +4,15 @@
 // BENCH_DOCKER names a Docker CLI of version 26 or newer. Set BENCH_SERVICES to try another number of services.
 // Such a run does not overwrite results/cli.md.
 import { execFile } from 'node:child_process'
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { findLab } from './helpers/findLab.ts'
 import { createLabDocker } from './helpers/labDocker.ts'
-import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
+import { formatTable } from './helpers/stats.ts'
+import { compareRuns } from './helpers/compareRuns.ts'
 
 const execute = promisify(execFile)
 const SERVICE_COUNT = Number(process.env['BENCH_SERVICES'] ?? 20)
@@ -20,14 +21,12 @@ const CLI = join(import.meta.dirname, '../out/main/cli.js')
 const HELP_ROUNDS = 30
 const DEPLOY_TIMEOUT_MS = 15 * 60_000
 
-type Run = () => Promise<unknown>
-
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   const dockerVersion = (await execute(DOCKER, ['--version'])).stdout.trim()
   if (Number(/\d+/.exec(dockerVersion)?.[0]) < 26)
     throw new Error('This benchmark needs Docker CLI 26 or newer. Set BENCH_DOCKER to its path.')
   await ensureBuilt()
-  const help = await compare(HELP_ROUNDS, [
+  const help = await compareRuns(HELP_ROUNDS, [
     () => execute(process.execPath, [CLI, '--help']),
     () => execute(process.execPath, ['-e', '0']),
   ])
@@ -52,20 +51,6 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   if (SERVICE_COUNT === 20) writeFileSync(join(import.meta.dirname, 'results/cli.md'), text)
 }
 
-/** Times two commands, alternating which runs first. Returns both median times and their ratio, as text. */
-async function compare(rounds: number, runs: readonly [Run, Run], cleanUp?: Run): Promise<string[]> {
-  const samples: [number[], number[]] = [[], []]
-  for (let round = 0; round < rounds; round += 1)
-    for (const index of round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
-      const start = performance.now()
-      await runs[index]()
-      samples[index].push(performance.now() - start)
-      await cleanUp?.()
-    }
-  const [ours, baseline] = [computeStats(samples[0]).median, computeStats(samples[1]).median]
-  return [formatMs(ours), formatMs(baseline), (ours / baseline).toFixed(2)]
-}
-
 async function compareDeploys(rounds: number): Promise<string[]> {
   const lab = await findLab()
   const { home, env, close } = createLabDocker(lab)
@@ -77,12 +62,6 @@ async function compareDeploys(rounds: number): Promise<string[]> {
       Array.from({ length: SERVICE_COUNT }, (_, index) => [`part${index}`, service]),
     )
     writeFileSync(file, JSON.stringify({ version: '3.8', services }))
-    mkdirSync(join(home, '.ssh'))
-    copyFileSync(join(lab.folder, 'id_ed25519'), join(home, '.ssh/id_ed25519'))
-    writeFileSync(
-      join(home, '.ssh/known_hosts'),
-      `${lab.net}.11 ${readFileSync(join(lab.folder, 'node1/host_key.pub'), 'utf8')}`,
-    )
     const timeout = DEPLOY_TIMEOUT_MS
     const docker = (...args: string[]) => execute(DOCKER, [...host, 'stack', ...args], { env, timeout })
     // Each run uses a new stack name, because the network of a removed stack takes a moment to disappear.
@@ -97,7 +76,7 @@ async function compareDeploys(rounds: number): Promise<string[]> {
     // The first deploy pulls the image onto the nodes, so it is not timed.
     await swarmdeck()
     await remove()
-    return await compare(rounds, [swarmdeck, () => docker(...deploy())], remove)
+    return await compareRuns(rounds, [swarmdeck, () => docker(...deploy())], remove)
   } finally {
     close()
     lab.down()

@@ -1,22 +1,46 @@
 // Sets up the environment for running `docker -H ssh://` against a test swarm. Docker has no option for the
 // SSH key, so a wrapper script on the PATH passes the key to ssh.
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdtempSync,
+  rmSync,
+  writeFileSync,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
 export interface LabDocker {
-  /** A temporary folder that holds the ssh wrapper and serves as DOCKER_CONFIG. */
+  /** A temporary folder that holds the ssh wrapper, and serves as DOCKER_CONFIG and as Swarmdeck's HOME. */
   readonly home: string
   readonly env: NodeJS.ProcessEnv
   readonly close: () => void
 }
 
-export function createLabDocker({ folder }: { readonly folder: string }): LabDocker {
+export function createLabDocker({
+  folder,
+  net,
+}: {
+  readonly folder: string
+  readonly net: string
+}): LabDocker {
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
   const args = ['-i', join(folder, 'id_ed25519'), ...options.flatMap((each) => ['-o', each])].join(' ')
   writeFileSync(join(home, 'ssh'), `#!/bin/sh\nexec /usr/bin/ssh -F /dev/null ${args} "$@"\n`)
   chmodSync(join(home, 'ssh'), 0o755)
+  mkdirSync(join(home, '.ssh'))
+  copyFileSync(join(folder, 'id_ed25519'), join(home, '.ssh/id_ed25519'))
+  const knownHosts = readdirSync(folder)
+    .filter((name) => /^node\d+$/.test(name))
+    .map(
+      (node) =>
+        `${net}.${10 + Number(node.slice(4))} ${readFileSync(join(folder, node, 'host_key.pub'), 'utf8')}`,
+    )
+  writeFileSync(join(home, '.ssh/known_hosts'), knownHosts.join(''))
   return {
     home,
     env: { ...process.env, PATH: `${home}${delimiter}${process.env['PATH'] ?? ''}`, DOCKER_CONFIG: home },

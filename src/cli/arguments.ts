@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import { findClosest } from '../main/core/compose/validate/typoSuggestions.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
+       swarmdeck up                build and deploy the Compose project in this folder
        swarmdeck plan STACK        show what a deploy would change (swarmdeck plan --help)
        swarmdeck deploy STACK      deploy a stack and wait for the result
        swarmdeck history STACK     list a stack's revisions
@@ -30,7 +31,7 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-const STACK_VERBS = ['plan', 'deploy', 'history', 'rollback', 'status'] as const
+const STACK_VERBS = ['up', 'plan', 'deploy', 'history', 'rollback', 'status'] as const
 export type StackVerb = (typeof STACK_VERBS)[number]
 
 export type Command =

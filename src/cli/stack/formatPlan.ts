@@ -12,8 +12,8 @@ const marks = {
 const severityColors = { error: 'red', warning: 'yellow', note: undefined } as const
 
 /** Volumes do not count as changes. A node creates a volume when a task first mounts it, not during a deploy. */
-export const hasChanges = ({ items }: StackPlan): boolean =>
-  items.some(({ kind, verb }) => kind !== 'volume' && verb !== 'leave')
+export const hasChanges = ({ items, builds }: StackPlan): boolean =>
+  builds !== undefined || items.some(({ kind, verb }) => kind !== 'volume' && verb !== 'leave')
 
 export function formatPlan(plan: StackPlan, address: string): (Line | string)[] {
   const count = (...verbs: PlanItem['verb'][]) => plan.items.filter(({ verb }) => verbs.includes(verb)).length
@@ -22,6 +22,10 @@ export function formatPlan(plan: StackPlan, address: string): (Line | string)[] 
   return [
     title,
     '',
+    ...(plan.builds ?? []).map(({ services, node }): Line => ({
+      text: `+ image for ${services.join(', ')}  # Will be built on ${node}`,
+      color: 'green',
+    })),
     ...plan.items.flatMap(formatItem),
     '',
     `Plan: ${count('create')} to create, ${count('update', 'replace')} to update, ${count('remove')} to remove, ${count('leave')} unchanged.`,

@@ -27,6 +27,12 @@ const commonFlags: readonly Flag[] = [
   { name: 'help', short: 'h', help: 'show this help' },
 ]
 const registryAuthFlag: Flag = { name: 'with-registry-auth', help: 'send registry credentials to the swarm' }
+const planFlags: readonly Flag[] = [
+  { name: 'env-file', value: 'FILE', help: 'file with variables; repeatable' },
+  { name: 'prune', help: 'remove services that are not in the files' },
+  { name: 'resolve-image', value: 'WHEN', help: 'always (default), changed or never' },
+  registryAuthFlag,
+]
 const fileFlags: readonly Flag[] = [
   {
     name: 'compose-file',
@@ -34,10 +40,19 @@ const fileFlags: readonly Flag[] = [
     value: 'FILE',
     help: 'stack file, or - for standard input; repeatable',
   },
-  { name: 'env-file', value: 'FILE', help: 'file with variables; repeatable' },
-  { name: 'prune', help: 'remove services that are not in the files' },
-  { name: 'resolve-image', value: 'WHEN', help: 'always (default), changed or never' },
-  registryAuthFlag,
+  ...planFlags,
+]
+const projectFlags: readonly Flag[] = [
+  { name: 'file', short: 'f', value: 'FILE', help: 'Compose file; repeatable' },
+  { name: 'project-name', short: 'p', value: 'NAME', help: 'name of the stack' },
+  { name: 'profile', value: 'NAME', help: 'profile to enable; repeatable' },
+  { name: 'dry-run', help: 'show the plan, and build and change nothing' },
+  { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
+  { name: 'registry', value: 'PREFIX', help: 'push built images to a registry, or none' },
+  { name: 'build', help: 'no effect: changed images are always built' },
+  { name: 'rebuild', help: 'build all images again, with fresh base images' },
+  { name: 'adopt', help: 'take over a stack that was not deployed from a folder' },
+  ...planFlags,
 ]
 const deployFlags: readonly Flag[] = [
   { name: 'yes', short: 'y', help: 'skip confirmation, even if data is at risk' },
@@ -45,6 +60,7 @@ const deployFlags: readonly Flag[] = [
   { name: 'quiet', short: 'q', help: 'print only warnings and errors' },
 ]
 const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
+  up: [...projectFlags, ...deployFlags, ...commonFlags],
   plan: [...fileFlags, { name: 'exit-code', help: 'exit with code 2 if there are changes' }, ...commonFlags],
   deploy: [...fileFlags, ...deployFlags, ...commonFlags],
   history: commonFlags,
@@ -52,6 +68,7 @@ const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
   status: commonFlags,
 }
 const operandsByVerb: Record<StackVerb, string> = {
+  up: '',
   plan: '-c FILE STACK',
   deploy: '-c FILE STACK',
   history: 'STACK',
@@ -63,7 +80,7 @@ const TRUE_PATTERN = /^(1|t|true)$/i
 
 export const formatUsage = (verb: StackVerb): string =>
   [
-    `Usage: swarmdeck ${verb} [options] ${operandsByVerb[verb]}`,
+    `Usage: swarmdeck ${verb} [options] ${operandsByVerb[verb]}`.trimEnd(),
     ...flagsByVerb[verb].map(
       ({ name, short, value = '', help }) =>
         `  ${short ? `-${short},` : '   '} --${name} ${value}`.padEnd(30) + help,
@@ -133,9 +150,14 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     if (!result.success) throw invalid(`${label}: ${result.error.issues[0]?.message}`)
     return result.data
   }
-  const files = allValues('compose-file').flatMap((each) => each.split(','))
+  const files = [...allValues('compose-file').flatMap((each) => each.split(',')), ...allValues('file')]
   const timeoutMs = Math.ceil((parseDuration(lastValue('timeout') ?? '5m') ?? 0) / 1e6)
-  if (positionals.length > (verb === 'rollback' ? 2 : 1) || (verb !== 'status' && positionals.length === 0))
+  if (verb === 'up' && positionals.length > 0)
+    throw invalid('up deploys all services, and takes no arguments. To name the stack, pass -p.')
+  if (
+    positionals.length > (verb === 'rollback' ? 2 : 1) ||
+    (verb !== 'status' && verb !== 'up' && positionals.length === 0)
+  )
     throw invalid(`Specify one stack name${verb === 'rollback' ? ' and at most one revision' : ''}.`)
   if ((verb === 'plan' || verb === 'deploy') && files.length === 0)
     throw invalid('Specify a stack file with -c.')
@@ -150,12 +172,18 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
   return {
     verb,
-    /** Empty if `status` was run without a stack name, to report on the whole swarm. */
-    stack: parse('STACK', stackName.optional(), positionals[0]) ?? '',
+    /** If empty, `status` reports on the whole swarm, and `up` uses the project's name. */
+    stack: parse('STACK', stackName.optional(), lastValue('project-name') ?? positionals[0]) ?? '',
     /** A revision's number or ID. */
     revision: positionals[1],
     files,
     envFiles: allValues('env-file'),
+    profiles: allValues('profile'),
+    choices: allValues('choose'),
+    registry: lastValue('registry'),
+    dryRun: isOn('dry-run'),
+    rebuild: isOn('rebuild'),
+    adopt: isOn('adopt'),
     host: lastValue('host'),
     hostKey: parse('--host-key', fingerprint.optional(), findFingerprint(lastValue('host-key'))),
     context: lastValue('context'),
@@ -167,10 +195,11 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),
     /**
-     * Always false for `plan`. Docker never returns a service's registry credentials, so they cannot be
+     * Always false for a plan alone. Docker never returns a service's registry credentials, so they cannot be
      * compared, and every plan would report them as changed.
      */
-    renewCredentials: verb === 'deploy' && isOn('with-registry-auth'),
+    renewCredentials:
+      verb !== 'plan' && verb !== 'rollback' && !isOn('dry-run') && isOn('with-registry-auth'),
     exitCode: isOn('exit-code'),
     yes: isOn('yes'),
     detach: isOn('detach'),

@@ -10,7 +10,7 @@ import type { Session } from './session.ts'
 export const canConfirm = ({ options, terminal }: Session): boolean =>
   terminal.confirm !== null && !options.yes && !options.files.includes('-')
 
-export async function planFiles(session: Session, source: StackSource): Promise<StackPlan> {
+export async function planFiles(session: Session, source: StackSource, rebuild = false): Promise<StackPlan> {
   const { client, connectionId, options } = session
   const { stack, prune, resolveImage, renewCredentials } = options
   await assertRegistryCredentials(session, source)
@@ -22,6 +22,8 @@ export async function planFiles(session: Session, source: StackSource): Promise<
       prune,
       resolveImage,
       renewCredentials,
+      rebuild,
+      prepareStorage: options.verb === 'up',
       versionObjects: true,
       keepRotatedSecrets: true,
       unreviewed: !canConfirm(session),
@@ -46,6 +48,7 @@ export function showPlan(session: Session, plan: StackPlan, report: Report): voi
   report.changes = hasChanges(plan)
   report.plan = {
     items: plan.items,
+    ...(plan.builds && { builds: plan.builds }),
     findings: plan.findings,
     dataRisks: plan.dataRisks ?? [],
     outageRisks: plan.outageRisks ?? [],

@@ -10,7 +10,7 @@ import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { relativePosixPath } from '../../main/core/platform/paths.ts'
 import { stackFileOf } from '../../main/features/stacks/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { ComposeProblem, StackFile, StackSource } from '../../shared/model/swarm/stack.ts'
+import type { ComposeProblem, StackFile, StackSource, StackCheck } from '../../shared/model/swarm/stack.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { formatFinding } from './formatPlan.ts'
 import type { Options } from './options.ts'
@@ -50,12 +50,7 @@ export async function readSource(options: Options, terminal: Terminal): Promise<
   // Load the stack once to find out which other files it references. Their paths can contain variables, so
   // they are only known after interpolation.
   let loaded = loadStack(source)
-  for (const { path } of loaded.check.missingFiles) {
-    const clean = cleanPath(path)
-    const key = isAbsolute(clean) && clean.startsWith(`${folder}/`) ? relativePosixPath(folder, clean) : clean
-    if (!files.some((file) => file.path === key))
-      files.push(stackFileOf(key, await readInputFile(resolve(folder, path))))
-  }
+  files.push(...(await readMissingFiles(loaded.check, folder, files)))
   if (loaded.check.missingFiles.length > 0) loaded = loadStack(source)
   assertValid(loaded.problems, terminal)
   // The variables are saved in the stack's revision history, so pass on only the variables that the stack uses.
@@ -63,8 +58,26 @@ export async function readSource(options: Options, terminal: Terminal): Promise<
   return { ...source, env: Object.fromEntries(used) }
 }
 
+export async function readMissingFiles(
+  { missingFiles }: StackCheck,
+  folder: string,
+  known: readonly StackFile[],
+): Promise<StackFile[]> {
+  const files: StackFile[] = []
+  for (const { path } of missingFiles) {
+    const clean = cleanPath(path)
+    const key = isAbsolute(clean) && clean.startsWith(`${folder}/`) ? relativePosixPath(folder, clean) : clean
+    if (![...known, ...files].some((file) => file.path === key))
+      files.push(stackFileOf(key, await readInputFile(resolve(folder, path))))
+  }
+  return files
+}
+
 /** As in Compose, the shell environment overrides all env files, and later env files override earlier ones. */
-async function readVariables({ envFiles }: Options, terminal: Terminal): Promise<Record<string, string>> {
+export async function readVariables(
+  { envFiles }: Options,
+  terminal: Terminal,
+): Promise<Record<string, string>> {
   const shell = Object.fromEntries(
     Object.entries(terminal.env).flatMap(([name, value]) =>
       value === undefined ? [] : [[name, value] as const],
@@ -90,7 +103,7 @@ async function readVariables({ envFiles }: Options, terminal: Terminal): Promise
   return variables
 }
 
-function assertValid(problems: readonly ComposeProblem[], { err }: Terminal): void {
+export function assertValid(problems: readonly ComposeProblem[], { err }: Terminal): void {
   if (!problems.some(({ severity }) => severity === 'error')) return
   err(...withTerminalHints(problems).map(formatFinding))
   throw new AppError('compose.invalid', 'The files have errors.', {

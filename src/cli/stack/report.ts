@@ -2,7 +2,7 @@ import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterHealth } from '../../shared/state/cluster.ts'
 import type { Operation } from '../../shared/state/operation.ts'
 import type { Service } from '../../shared/model/swarm/service.ts'
-import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
+import type { StackPlan, StackRevision, Adaptation } from '../../shared/model/swarm/stack.ts'
 
 export interface FailedTask {
   readonly service: string
@@ -18,8 +18,10 @@ export interface Report {
   revisions?: StackRevision[]
   /** The target of a rollback. */
   revision?: StackRevision
+  /** The decisions of `up`. */
+  choices?: Adaptation[]
   changes?: boolean
-  plan?: Pick<StackPlan, 'items' | 'findings' | 'dataRisks' | 'outageRisks'>
+  plan?: Pick<StackPlan, 'items' | 'builds' | 'findings' | 'dataRisks' | 'outageRisks'>
   deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }
   failedTasks?: FailedTask[]
   health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>

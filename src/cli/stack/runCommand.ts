@@ -11,6 +11,7 @@ import { withSession } from './session.ts'
 import { showStatus } from './status.ts'
 import type { Terminal } from './terminal.ts'
 import { withTerminalHints } from './terminalHints.ts'
+import { up } from './up.ts'
 
 /** Returns the exit code: 0 for success, 1 for any failure, and 2 if `plan --exit-code` finds changes. */
 export async function runCommand(
@@ -47,6 +48,7 @@ async function dispatch(
     terminal.out(formatUsage(verb))
     return 0
   }
+  if (verb === 'up') return up(options, terminal, report)
   if (verb === 'status') return withSession(options, terminal, (session) => showStatus(session, report))
   if (verb === 'history') return withSession(options, terminal, (session) => showHistory(session, report))
   if (verb === 'rollback')

@@ -21,8 +21,9 @@ import { clusterHandlers } from '../features/activity/handlers.ts'
 import { logsHandlers } from '../features/logs/handlers.ts'
 import { nodesHandlers } from '../features/nodes/handlers.ts'
 import { servicesHandlers } from '../features/services/handlers.ts'
-import { stackFileHandlers } from '../features/stacks/fileHandlers.ts'
 import { stacksHandlers } from '../features/stacks/handlers.ts'
+import { stub } from '../../testing/stub.ts'
+import type { StackFileHandlers } from '../features/stacks/fileHandlers.ts'
 
 const connectionId = 'c1'
 let fake: FakeEngine
@@ -118,14 +119,7 @@ describe('the read handlers', () => {
     const webQuery = { connectionId, service: 'read_web' }
     expect(await servicesHandlers(clusters).get(webQuery, context())).toMatchObject({ name: 'read_web' })
     expect(await servicesHandlers(clusters).inspect(webQuery, context())).toHaveProperty('Spec.TaskTemplate')
-    const files = stackFileHandlers(
-      { env: {} },
-      {
-        revisions: { get: () => null },
-        variables: { get: () => null, getKnown: () => ({}) },
-      },
-      { list: () => [] },
-    )
+    const files = stub<StackFileHandlers>({})
     expect(
       await stacksHandlers(clusters, files, { isEnabled: async () => true }).list(
         { connectionId },

@@ -20,6 +20,17 @@ const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
 const listServices = (stack: string, format: string): string =>
   shellLine(['docker', 'stack', 'services', '--format', format, stack])
 
+/** Builds the images in a plan's `builds`, and copies them to the nodes. Plan again afterward. */
+export const buildStack = describeAction(
+  z.object({ kind: z.literal('stack.build'), stack: stackName, plan: planId }),
+  {
+    resources: ({ stack }) => toStackResources('stack', stack),
+    verb: () => 'Build the images of',
+    labels: ({ stack }) => onStack(stack, `Building ${stack}`, 'build the images'),
+    commands: ({ stack }) => [shellLine(['docker', 'compose', '-p', stack.toLowerCase(), 'build'])],
+  },
+)
+
 /**
  * Applies a plan from `stacks.plan`. Throws AppError `stack.planGone` if the plan has expired, and
  * `engine.conflict` if the stack changed after the plan was made.
@@ -201,6 +212,7 @@ export const restoreProject = describeAction(
 )
 
 export const stackDescriptions = [
+  buildStack,
   deployStack,
   deployNewest,
   restoreStack,

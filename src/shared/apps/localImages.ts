@@ -1,5 +1,5 @@
 // Names of the images that Swarmdeck builds without a registry, and of the node labels that track them.
-import { imageLabelPrefix } from './appStateLabels.ts'
+import { imageLabelPrefix, isImageConstraint } from './appStateLabels.ts'
 
 /** Must be the same on every node, because it is part of the image name. */
 export const TUNNEL_PORT = 47_271
@@ -13,3 +13,28 @@ export const localImageName = (name: string): string => `${TUNNEL_ADDRESS}/${nam
  * stop the old version's tasks.
  */
 export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
+
+/** A stack's built images share one repository. An app's name has no underscore, so it cannot be the same. */
+export const buildRepositoryOf = (stack: string): string =>
+  `${stack
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '-')
+    .replace(/-$/, '')}_build`
+
+const BUILT_IMAGE_PATTERN = /^([a-z0-9-]+_build)(?::(\w+))?(?:@sha256:(\w+))?$/
+
+/** Parses the reference of an image that was built for a stack. Returns null for any other image. */
+export function parseBuiltImage(image: string) {
+  if (!image.startsWith(localImageName(''))) return null
+  const [, name, tag, digest] = BUILT_IMAGE_PATTERN.exec(image.slice(localImageName('').length)) ?? []
+  const version = digest?.slice(0, 12) ?? tag
+  if (name === undefined || version === undefined) return null
+  return {
+    repository: localImageName(name),
+    hasDigest: digest !== undefined,
+    label: versionLabelKey(name, version),
+  }
+}
+
+export const isBuildConstraint = (constraint: string): boolean =>
+  isImageConstraint(constraint) && constraint.includes('_build.')

@@ -83,21 +83,29 @@ export const stacksContract = {
     needs: needsVariables,
     stacks: { about: variablesIn },
   }),
-  /** Adapts single-host Compose files for a swarm. Returns the changes and the resulting files. */
+  /** Translates a Compose project into stack files. Returns the changes and the resulting files. */
   adapt: query(
-    z.object({
+    onConnection.extend({
       source: stackSource,
       stack: stackName,
+      /** These override the choices of the stack's newest revision. */
       choices: adaptChoices.default({}),
       /** From `standalone.readProject`. The files then keep the project's node, images and host paths. */
       project: runningProject.optional(),
+      /** An earlier result that the user has edited. The new result keeps the edits. */
+      edited: stackSource.optional(),
     }),
     z.object({
       adaptations: z.array(adaptation),
       source: stackSource,
       problems: z.array(composeProblem),
+      /** The project's own name. */
+      name: z.string().nullable(),
     }),
-    { clusters: 'none', needs: needsVariables, stacks: { about: variablesIn } },
+    {
+      needs: needsVariables,
+      stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
+    },
   ),
   /** Returns a copy of the stack files with a finding's edit applied. Nothing is saved. */
   editService: query(
@@ -140,6 +148,8 @@ export const stacksContract = {
        */
       prepareStorage: z.boolean().optional(),
       storageNodes: storageChoices.optional(),
+      /** If true, the plan's `builds` lists all images of a project, to be built from fresh base images. */
+      rebuild: z.boolean().optional(),
       /** The Compose project that the deploy takes down first. Requires an admin. */
       replacedProject: projectOnNode.optional(),
       /**
@@ -297,7 +307,11 @@ export const stacksContract = {
     },
   ),
   /** Reads Compose files and their referenced files. `path` is on the computer that runs Swarmdeck. */
-  readFolder: query(z.object({ path: z.string().trim().min(1) }), stackSource, { role: 'admin' }),
+  readFolder: query(
+    z.object({ path: z.string().trim().min(1), compose: stackSource.shape.compose.optional() }),
+    stackSource,
+    { role: 'admin' },
+  ),
   /**
    * Like `readFolder`, but reads from a temporary clone made with the local Git. `git.*` errors are passed
    * on.

@@ -95,6 +95,7 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'alwaysOn.unmark': {},
     'cluster.rebalance': { services: [service] },
     'node.openPort': { node, port: '7946/tcp' },
+    'stack.build': { stack, plan: plan.id },
     'stack.deploy': { stack, plan: plan.id },
     'stack.deployNewest': { stack },
     'stack.remove': { stack },

@@ -171,7 +171,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       list: [target],
       get: [target],
       check: withVariables,
-      adapt: withVariables,
+      adapt: withVariables.map((input) => ({ ...target, ...input })),
       editService: [
         {
           source: { ...app.plainSource, variablesOf: revision },

@@ -76,6 +76,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     freeDisk: async () => new Map(),
     scaledByLoad: () => new Set<string>(),
     lastLocation: () => null,
+    shares: { list: () => [] },
     git: { env: {} },
   }
   return {
@@ -89,6 +90,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     setup: unexpected('a setup'),
     logins: unexpected('registry credentials'),
     savedCredentials: () => null,
+    buildLogins: async () => null,
     clusterState: unexpected('the cluster state'),
     nodeHost: unexpected('a node connection'),
     connectedHost: unexpected('a shell'),

@@ -83,6 +83,7 @@ interface Exceptions {
     | `swarm.${'settings' | 'shareHistory' | 'rotateToken' | 'rotateUnlockKey'}`
     | `alwaysOn.${'move' | 'unmark'}`
     | 'service.exec'
+    | 'stack.build'
   addsOnlyAKeyOrFirewallRule: 'cluster.installSshKey' | 'alwaysOn.authorize' | 'node.openPort'
   hasNoSwarmBeforeOrAfter:
     | `compose.${'up' | 'down'}`

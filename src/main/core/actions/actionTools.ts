@@ -46,6 +46,8 @@ export interface ActionTools {
   /** Ids of the nodes that are missing from the latest metrics. */
   unreachableNodes(): ReadonlySet<string>
   readonly logins: RegistryAuthProvider
+  /** For a build's base images. Unlike `logins`, this needs no `--with-registry-auth`, because no node stores them. */
+  readonly buildLogins: RegistryAuthProvider
   /** The saved credentials for a registry, such as `docker.io`. */
   savedCredentials(server: string): RegistryAuthConfig | null
   /** The password saved with a CIFS share profile. */

@@ -36,6 +36,7 @@ import { CommitWatch, type CommitWatchDeps, type WatchedApp } from './autoDeploy
 import { createWebhooks } from './webhooks/index.ts'
 import type { AppTools } from './appTools.ts'
 import { appActions } from './actions.ts'
+import { localImageName } from '../../../shared/apps/localImages.ts'
 
 export { attachNetwork, attachmentsOf, detachNetwork } from './appNetworks.ts'
 export {
@@ -225,17 +226,19 @@ export function createAppsFeature(
         probe: (id, app, domain) => checkApp(id, app, domain, abortAfter(BACKGROUND_TIMEOUT_MS)),
         run,
       })
-      const connectionsWithApps = () => {
-        const ids = new Set(connectedApps().map(({ connectionId }) => connectionId))
-        return [...ids].map((id) => clusters.connection(id)).filter(({ demo }) => !demo)
-      }
+      const connectionsWithBuilds = () =>
+        clusters.all().filter(({ id, demo }) => {
+          const state = clusters.snapshot(id)
+          if (demo || !state?.synced || state.link.state !== 'connected') return false
+          return [...state.services.values()].some(({ image }) => image.startsWith(localImageName('')))
+        })
       const stopFunctions = [
         watch.start(holdsLease),
         forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) =>
           certificates.check(app),
         ),
         forEachPeriodically(
-          { holdsLease, log, intervalMs: 3 * 60_000, all: connectionsWithApps },
+          { holdsLease, log, intervalMs: 3 * 60_000, all: connectionsWithBuilds },
           (connection, signal) => {
             const engine = (requestSignal: AbortSignal) => clusters.engine(connection.id, requestSignal)
             const { readOnly } = connection

@@ -31,6 +31,8 @@ export interface BuildOptions {
   readonly target: string | undefined
   readonly args: Readonly<Record<string, string>>
   readonly image: string
+  /** If true, the build pulls its base images even if the node has them. */
+  readonly pull?: boolean
   /** Credentials by registry host. Docker Hub's key is `docker.io`. */
   readonly logins: ReadonlyMap<string, { readonly username: string; readonly password: string }>
   readonly secrets: Readonly<Record<string, string>>
@@ -84,6 +86,7 @@ export async function runBuild(
       version: '2',
       ...(session === null ? {} : { session: session.id }),
       t: image,
+      ...(build.pull === true && { pull: '1' }),
       dockerfile,
       ...(target === undefined || target === '' ? {} : { target }),
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),

@@ -41,9 +41,10 @@ export {
   distributeOverSsh,
   imageName,
   pushToRegistry,
+  setImageLabel,
   type DistributionResult,
 } from './distribution/distributeImage.ts'
-export { listImageDigests } from './distribution/imageDelivery.ts'
+export { listImageDigests, pushToSwarmdeck, summarizeError } from './distribution/imageDelivery.ts'
 export { pruneLocalImages, type RetainedImages } from './distribution/pruneLocalImages.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
 export { ExpiringStore } from './expiringStore.ts'

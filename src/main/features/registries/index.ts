@@ -25,8 +25,8 @@ export function createRegistriesFeature({ store, clusters, deps, isIsolatedDemo 
   })
   const savedCredentials = (server: string): RegistryAuthConfig | null => credentials.saved(server)
   const engine = clusters.engine.bind(clusters)
-  const logins: RegistryAuthProvider =
-    deps.sendsRegistryAuth === false ? async () => null : createRegistryAuthLookup(deps, savedCredentials)
+  const lookUpLogin = createRegistryAuthLookup(deps, savedCredentials)
+  const logins: RegistryAuthProvider = deps.sendsRegistryAuth === false ? async () => null : lookUpLogin
   return {
     adoptLogin: credentials.adopt.bind(credentials),
     logins,
@@ -36,7 +36,10 @@ export function createRegistriesFeature({ store, clusters, deps, isIsolatedDemo 
       async (image) =>
         isIsolatedDemo(connectionId) ? null : logins(image),
     savedCredentials,
-    tools: () => ({ savedCredentials }),
+    tools: ({ id }: { readonly id: string }) => ({
+      savedCredentials,
+      buildLogins: async (image: string) => (isIsolatedDemo(id) ? null : lookUpLogin(image)),
+    }),
     handlers: { registries: registriesHandlers({ registries: credentials, engine, audit: store.audit }) },
   }
 }

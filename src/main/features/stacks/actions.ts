@@ -15,6 +15,7 @@ import type { StackActionTools } from './stackActionTools.ts'
 import { shareHistory } from './shareHistory.ts'
 import { startStack } from './startStack.ts'
 import { stopStack } from './stopStack.ts'
+import { buildStack } from './build/buildStack.ts'
 
 const deploy = defineAction<'stack.deploy', StackActionTools>({
   preview: (action, { engine, tools, signal }) =>
@@ -40,6 +41,7 @@ const remove = defineAction<'stack.remove', StackActionTools>({
 })
 
 export const stackActions = {
+  'stack.build': buildStack,
   'stack.deploy': deploy,
   'stack.deployNewest': newest,
   'stack.restore': restore,

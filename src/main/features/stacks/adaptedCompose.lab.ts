@@ -39,7 +39,10 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
       file('data/deep/seed.txt', 'seed'),
     ]
     const original = { files, compose: ['compose.yml'], env: {}, profiles: [] }
-    const { source } = await stacks.adapt({ source: original, stack, choices: {} }, lab.context)
+    const { source } = await stacks.adapt(
+      { connectionId: lab.connectionId, source: original, stack, choices: {} },
+      lab.context,
+    )
     const { connectionId } = lab
     const request = {
       connectionId,

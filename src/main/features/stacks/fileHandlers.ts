@@ -2,29 +2,58 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { adaptStack } from '../../core/compose/adaptToSwarm/adaptStack.ts'
-import type { GitDeps } from '../../core/git/runGit.ts'
 import { readRepository } from './files/readRepository.ts'
-import { readStackFolder } from './files/readStackFolder.ts'
-import type { RevisionStores } from './revisions/inheritedVariables.ts'
+import { readStackFolder, readComposeFiles } from './files/readStackFolder.ts'
 import { withVisibleVariables } from './revisions/viewerSource.ts'
-import type { ShareProfiles } from '../storage/index.ts'
 import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
+import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import { mergeStackFiles } from './files/mergeStackFiles.ts'
+import { translateProject } from './files/translateProject.ts'
+import type { StackTools } from './stackTools.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'editService' | 'readFolder' | 'readGit'>
 
-export function stackFileHandlers(
-  git: GitDeps,
-  stacks: RevisionStores,
-  shares: Pick<ShareProfiles, 'list'>,
-): StackFileHandlers {
+export function stackFileHandlers(clusters: Clusters, stacks: StackTools): StackFileHandlers {
+  const { git } = stacks
   return {
-    adapt: async ({ source, stack, choices, project }, { caller }) => {
-      const env = redactEnv(withVisibleVariables(source, stacks, caller).env, source.env)
-      return adaptStack(source, stack, choices, env, shares.list(), { project })
+    adapt: async ({ connectionId, source, stack, choices, project, edited }, { caller, signal }) => {
+      const { info, nodes } = await clusters.get(connectionId).feed.synced(signal)
+      await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
+      const [last] = stacks.revisions.list(info?.swarmId ?? '', stack)
+      const stored = last && project === undefined ? readProjectRecord(last.document.source)?.choices : {}
+      const { endpoint, demo } = clusters.connection(connectionId)
+      const options = {
+        stack,
+        project,
+        env: redactEnv(withVisibleVariables(source, stacks, caller).env, source.env),
+        shares: stacks.shares.list(),
+        // A browser host also uses a local socket, but its computer is a server.
+        isLocal:
+          endpoint.kind === 'local' &&
+          !demo &&
+          nodes.size === 1 &&
+          (source.origin !== undefined || caller.via === 'desktop'),
+      }
+      const result = translateProject(source, { ...options, choices: { ...stored, ...choices } })
+      if (edited === undefined) return result
+
+      const before = { ...source, profiles: edited.profiles }
+      const base = translateProject(before, {
+        ...options,
+        choices: readProjectRecord(edited)?.choices ?? {},
+      }).source
+      const { source: merged } = await mergeStackFiles(
+        (path) => base.files.find((file) => file.path === path),
+        edited,
+        result.source,
+        { choices: 'theirs', variables: {}, git, signal },
+      )
+      return { ...result, source: { ...result.source, files: merged.files } }
     },
     editService: async ({ source, stack, service, edit }) => applyServiceEdit(source, stack, service, edit),
-    readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
+    readFolder: ({ path, compose }, { signal }) =>
+      compose === undefined ? readStackFolder(path, signal) : readComposeFiles(path, compose, signal),
     readGit: async (location, { signal }) => (await readRepository(location, git, signal)).source,
   }
 }

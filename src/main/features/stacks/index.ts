@@ -45,7 +45,12 @@ export type { DesiredService } from './plan/pendingPlans.ts'
 export type { PrepareReplacement }
 export { findLocalMounts } from './storageNode/dataMounts.ts'
 export { removeStack } from './removal/removeStack.ts'
-export { readReferencedFiles, stackFileOf } from './files/readStackFolder.ts'
+export {
+  findDefaultFiles,
+  readComposeFiles,
+  readReferencedFiles,
+  stackFileOf,
+} from './files/readStackFolder.ts'
 export { inspectNodes } from './plan/inspectNodes.ts'
 export { planSource } from './plan/planFromFiles.ts'
 export { removeVolumesStep } from './removal/stackRemovalSteps.ts'
@@ -92,6 +97,7 @@ export function createStacksFeature(
     freeDisk,
     lastLocation: createPinStore(store.database).location,
     git,
+    shares: profiles,
     nodeHost: (id, nodeId, signal) => nodeConnections.host(id, nodeId, signal),
     nodes: (id, stack, query, signal) =>
       inspectNodes(
@@ -102,7 +108,7 @@ export function createStacksFeature(
         signal,
       ),
   }
-  const branches = new BranchChanges(git)
+  const branches = new BranchChanges(stacks)
   const catalogs = new Catalogs({ dataDir: deps.dataDir, git, log: deps.log })
   const libraryDeps = {
     clusters,
@@ -183,7 +189,7 @@ export function createStacksFeature(
     }),
     handlers: {
       stacks: {
-        ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles), sharedHistory),
+        ...stacksHandlers(clusters, stackFileHandlers(clusters, stacks), sharedHistory),
         ...stackPlanHandlers({
           clusters,
           loginsOf,

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUsageStore.ts'
-import type { LastLocation } from '../storage/index.ts'
+import type { LastLocation, ShareProfiles } from '../storage/index.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import type { PendingPlans } from './plan/pendingPlans.ts'
 import type { NodeQuery, NodeInspection } from './plan/inspectNodes.ts'
@@ -25,6 +25,7 @@ export interface StackTools {
   /** Free bytes by node ID. */
   readonly freeDisk: (connectionId: string, signal: AbortSignal) => Promise<ReadonlyMap<string, number>>
   readonly git: GitDeps
+  readonly shares: Pick<ShareProfiles, 'list'>
   readonly nodeHost: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<Host>
   /** Queries the nodes for a stack's volumes and ports. Never throws. */
   readonly nodes: (

@@ -170,6 +170,8 @@ const kindsOutsidePalette: readonly ActionKind[] = [
   'swarm.unlock',
   // A notice on the Cluster page offers this while a restored manager has an old address.
   'swarm.renewAddress',
+  // “Review and deploy” runs this if a project's images have changed.
+  'stack.build',
   // A suggestion or a problem offers a pin, and its undo removes it.
   'service.pin',
   'service.unpin',

@@ -26,6 +26,7 @@ import { stripStackPrefix } from './stackFileKeys.ts'
 import { exportCredentialSpec, exportObjectReferences } from './exportSecretsAndConfigs.ts'
 import { formatComposeBytes } from './formatStackFile.ts'
 import { formatNanoCpus } from '../../../../shared/services/flagValues.ts'
+import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 
 /** `key` is the service's name in the file. Returns null for a plugin service, which cannot be exported. */
 export function exportService(context: ExportContext, service: LiveService, key: string): Tree | null {
@@ -72,6 +73,7 @@ export function exportService(context: ExportContext, service: LiveService, key:
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [runningImage = ''] = container.Image.split('@')
   const declaredImage = service.Spec.Labels[STACK_IMAGE_LABEL] ?? ''
+  if (parseBuiltImage(declaredImage)?.repository === runningImage) return declaredImage
   if (
     declaredImage !== '' &&
     (declaredImage === container.Image || toFamiliarImage(declaredImage).split('@')[0] === runningImage)
@@ -175,7 +177,7 @@ function exportDeploy(context: ExportContext, service: LiveService): Tree | unde
     endpoint_mode:
       Spec.EndpointSpec?.Mode === 'vip' ? undefined : omitDefault(Spec.EndpointSpec?.Mode ?? '', ''),
     placement: omitIfUnset({
-      constraints: omitEmpty(template.Placement?.Constraints),
+      constraints: omitEmpty(template.Placement?.Constraints.filter((each) => !isBuildConstraint(each))),
       preferences: omitEmpty(
         (template.Placement?.Preferences ?? []).map(({ Spread }) => ({
           spread: Spread?.SpreadDescriptor ?? '',

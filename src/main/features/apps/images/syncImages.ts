@@ -1,5 +1,5 @@
-// Copies an app's image to nodes that lost the image or joined the swarm later. This applies only to apps
-// without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
+// Copies the built image of an app or stack to nodes that lost it or joined the swarm later. This applies only to
+// images without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
 // Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
 import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
@@ -9,7 +9,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { Log } from '../../../core/deps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { localImageName, versionLabelKey, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { copyImage, listImageDigests } from '../../images/index.ts'
 
 const CONCURRENCY = 4
@@ -38,6 +38,10 @@ export async function syncImages(
           : [],
       ),
   )
+  for (const [image, [service]] of Map.groupBy(services.values(), (each) => each.image)) {
+    const built = parseBuiltImage(image)
+    if (built?.hasDigest) requiredImages.push({ app: service?.name ?? '', image, label: built.label })
+  }
   if (requiredImages.length === 0) return
   const unreachableNodeIds = tools.unreachableNodes()
   const digestsByNode = new Map<SwarmNode, ReadonlySet<string>>()

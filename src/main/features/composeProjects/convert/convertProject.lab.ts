@@ -36,7 +36,10 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
     const { project, source: own } = await read(name)
     const files = own.files.map((file) => ({ ...file, text: file.text || pasted }))
     const adapted = (
-      await stacks.adapt({ source: { ...own, files, env }, stack, project, choices: {} }, swarmdeck.context)
+      await stacks.adapt(
+        { connectionId, source: { ...own, files, env }, stack, project, choices: {} },
+        swarmdeck.context,
+      )
     ).source
     const source = { ...adapted, files: adapted.files.map((file) => ({ ...file, text: edit(file.text) })) }
     const result = await stacks.plan(

@@ -120,7 +120,7 @@ export async function copyImage(
 export const describeDistribution = ({ nodeIds, missing }: DistributionResult): string =>
   `The image is on ${nodeIds.size} of ${pluralize(nodeIds.size + missing.length, 'node')}${missing.length === 0 ? '' : `; skipped: ${formatList(missing)}`}`
 
-const setImageLabel = async (
+export const setImageLabel = async (
   manager: (signal: AbortSignal) => Promise<Engine>,
   node: SwarmNode,
   label: string,

@@ -10,6 +10,7 @@ import { fetchNewestFiles } from '../files/fetchNewestFiles.ts'
 import { readRepository } from '../files/readRepository.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { stub } from '../../../../testing/stub.ts'
 
 const deps = { env: { PATH: process.env['PATH'], HOME: '/nonexistent' } }
 const { signal } = new AbortController()
@@ -23,11 +24,11 @@ describe('comparing a branch with the deployed commit', { tags: 'posix' }, () =>
   const read = async (path = 'stacks/shop') =>
     (await readRepository({ url: repository.url, ref: '', path }, deps, signal)).source
   const waiting = async (deployed: GitOrigin): Promise<string[]> =>
-    (await branches.compare(deployed, signal)).commits.map(({ subject }) => subject)
+    (await branches.compare(deployed, revisionFixture(1), signal)).commits.map(({ subject }) => subject)
 
   beforeEach(() => {
     repository = new TestRepository()
-    branches = new BranchChanges(deps)
+    branches = new BranchChanges(stub({ git: deps }))
     repository.commit('Start', {
       'stacks/shop/compose.yml': compose('web:1'),
       'stacks/shop/shared': { link: '../../current' },
@@ -65,7 +66,7 @@ describe('comparing a branch with the deployed commit', { tags: 'posix' }, () =>
 case "$*" in *fetch*) mkdir '${folder}/failed' 2>/dev/null && exit 1 ;; esac
 PATH=\${PATH#*:} exec git "$@"`
     writeFileSync(join(folder, 'git'), failOnce, { mode: 0o755 })
-    branches = new BranchChanges({ env: { ...deps.env, PATH: `${folder}:${deps.env.PATH}` } })
+    branches = new BranchChanges(stub({ git: { env: { ...deps.env, PATH: `${folder}:${deps.env.PATH}` } } }))
     expect(await waiting(git)).toEqual([])
     expect(existsSync(join(folder, 'failed'))).toBe(true)
   })

@@ -11,6 +11,10 @@ import type { GitDeps } from '../../../core/git/runGit.ts'
 import { readEarlierCommit, readRepository, type RepositoryStack } from '../files/readRepository.ts'
 import { getLastGitRevision } from './planLatestCommit.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { posix } from 'node:path'
+import { nameBuilds } from '../build/nameBuilds.ts'
+import { createTranslator } from '../files/translateProject.ts'
+import type { StackTools } from '../stackTools.ts'
 
 export interface BranchComparison {
   readonly head: string
@@ -37,31 +41,38 @@ const MAX_CACHED_COMPARISONS = 500
  */
 const UNSCHEDULED_GRACE_MS = 30_000
 
+type BranchDeps = Pick<StackTools, 'git' | 'variables' | 'shares'>
+
 export class BranchChanges {
   readonly #git: GitDeps
+  readonly #stacks: BranchDeps
   /** The last comparison for each deployed commit. It avoids cloning again until the branch head changes. */
   readonly #cache = new Map<string, BranchComparison & { readonly deployedDigest: string | null }>()
 
-  constructor(git: GitDeps) {
-    this.#git = git
+  constructor(stacks: BranchDeps) {
+    this.#git = stacks.git
+    this.#stacks = stacks
   }
 
-  /** Throws a `git.*` error if the repository cannot be read. */
-  async compare(deployed: GitOrigin, signal: AbortSignal): Promise<BranchComparison> {
+  /**
+   * Throws a `git.*` error if the repository cannot be read.
+   * @param last the newest revision, whose choices decide what a project builds
+   */
+  async compare(deployed: GitOrigin, last: StoredRevision, signal: AbortSignal): Promise<BranchComparison> {
     const head = await getLatestCommit(deployed, this.#git, signal)
     if (head === deployed.commit) return { head, commits: [] }
-    const key = JSON.stringify([deployed.url, deployed.ref, deployed.path, deployed.commit])
+    const key = JSON.stringify([deployed.url, deployed.ref, deployed.path, deployed.commit, last.revision.id])
     const cached = this.#cache.get(key)
     if (cached?.head === head) return { head, commits: cached.commits }
 
     const deployedDigest =
-      cached?.deployedDigest ?? digestFiles(await readEarlierCommit(deployed, this.#git, signal))
-    const current = await readRepository(deployed, this.#git, signal).catch((error: unknown) => {
-      // If the stack's files were moved or deleted, count that as a change instead of failing here. The
-      // deploy that follows reports the error.
-      if (error instanceof AppError && error.code === 'input.invalid') return null
-      throw error
-    })
+      cached?.deployedDigest ??
+      digestFiles(await this.#withBuilds(await readEarlierCommit(deployed, this.#git, signal), last, signal))
+    const current = await this.#withBuilds(
+      await readRepository(deployed, this.#git, signal).catch(nullIfInvalid),
+      last,
+      signal,
+    )
     const isSame = current !== null && digestFiles(current) === deployedDigest
     const comparison = {
       head: current?.commit.commit ?? head,
@@ -86,7 +97,7 @@ export class BranchChanges {
   ): Promise<StackBranchStatus> {
     const last = getLastGitRevision(history, stack)
     const baseline = lastReadFromGit(history.map(({ document }) => document.source)) ?? last.git
-    const comparison = await this.compare(baseline, signal)
+    const comparison = await this.compare(baseline, last, signal)
     const { outcome, at } = last.revision
     return {
       ...comparison,
@@ -94,6 +105,25 @@ export class BranchChanges {
       rolledBackAt: baseline.commit === last.git.commit ? null : at,
       isStuck: isDeployStuck(last, getState(), Date.now()),
     }
+  }
+
+  /** Adds the inputs of a project's builds to its files. Returns null if a build's files are missing. */
+  async #withBuilds(
+    stack: RepositoryStack | null,
+    last: StoredRevision,
+    signal: AbortSignal,
+  ): Promise<ComparedStack | null> {
+    const translate = createTranslator(last, this.#stacks)
+    if (stack === null || translate === null) return stack
+    const source = { ...translate(stack.source), env: this.#stacks.variables.getKnown(last.revision.id) }
+    const named = await nameBuilds(source, { stack: last.revision.stack, git: this.#git }, signal).catch(
+      nullIfInvalid,
+    )
+    if (named === null) return null
+    const contexts = named.builds.map(({ settings }) =>
+      posix.join(stack.paths[0] ?? '', '..', settings.context),
+    )
+    return { ...stack, paths: [...stack.paths, ...contexts], images: named.builds.map(({ image }) => image) }
   }
 
   /** Lists the commits that changed the stack's files. If none can be identified, returns the head commit. */
@@ -108,13 +138,21 @@ export class BranchChanges {
   }
 }
 
+type ComparedStack = RepositoryStack & { readonly images?: readonly string[] }
+
+/** Files that were moved or deleted count as a change. The deploy that follows reports the error. */
+function nullIfInvalid(error: unknown): null {
+  if (error instanceof AppError && error.code === 'input.invalid') return null
+  throw error
+}
+
 /** Never store this hash, because its input includes secret files. */
-function digestFiles(stack: RepositoryStack | null): string | null {
+function digestFiles(stack: ComparedStack | null): string | null {
   if (stack === null) return null
   const { compose, files } = stack.source
   const sorted = files.toSorted((a, b) => (a.path < b.path ? -1 : 1))
   return createHash('sha256')
-    .update(JSON.stringify([compose, sorted]))
+    .update(JSON.stringify([compose, sorted, stack.images]))
     .digest('hex')
 }
 

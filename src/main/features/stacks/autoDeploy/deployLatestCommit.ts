@@ -10,7 +10,7 @@ import { startDeploy } from '../deploy/deployStack.ts'
 import { getTrackedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
 import { checkUnattendedPlan, deployBlockedError } from './autoDeployChecks.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
-import { deployInTurn, type AcceptedDeploy } from '../deploy/deployInTurn.ts'
+import { deployInTurn, type AcceptedDeploy, type Preparation, type Turn } from '../deploy/deployInTurn.ts'
 
 type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
@@ -26,16 +26,17 @@ export const deployNewest = (
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> =>
-  deployInTurn({ stack: action.stack, action }, { engine, tools, signal }, (current, each) =>
-    startNewest(current, action, tools, each),
+  deployInTurn({ stack: action.stack, action }, { engine, tools, signal }, (current, each, turn) =>
+    startNewest(current, action, tools, turn, each),
   )
 
 async function startNewest(
   engine: Engine,
   action: DeployNewestAction,
   tools: StackActionTools,
+  turn: Turn,
   signal: AbortSignal,
-): Promise<AcceptedDeploy> {
+): Promise<AcceptedDeploy | Preparation> {
   const { stack } = action
   const { stacks, logins } = tools
   const request = { connectionId: tools.connection.id, stack }
@@ -78,11 +79,14 @@ async function startNewest(
     stacks.plans.drop(pendingPlan.plan.id)
     throw error
   }
-  const accepted = await startDeploy(engine, pendingPlan, action, tools, signal).catch((error: unknown) => {
-    stacks.plans.drop(pendingPlan.plan.id)
-    if (!(error instanceof AppError) || error.details?.['majorVersion'] === undefined) throw error
-    throw deployBlockedError(stack, 'majorVersion', error.message, error.hint)
-  })
+  const accepted = await startDeploy(engine, pendingPlan, action, { tools, turn }, signal).catch(
+    (error: unknown) => {
+      stacks.plans.drop(pendingPlan.plan.id)
+      if (!(error instanceof AppError) || error.details?.['majorVersion'] === undefined) throw error
+      throw deployBlockedError(stack, 'majorVersion', error.message, error.hint)
+    },
+  )
+  if ('steps' in accepted) return accepted
   const resolved = conflicts.map(
     (each) => `${choices === 'ours' ? 'Kept' : 'Replaced'} the conflicting edit to ${describeConflict(each)}`,
   )

@@ -89,6 +89,7 @@ it('a renamed config keeps its name until its content changes', async () => {
       nodeHost: () => expect.fail(),
       freeDisk: async () => new Map(),
       scaledByLoad: () => new Set<string>(),
+      shares: { list: () => [] },
       git: { env: { PATH: process.env['PATH'], HOME: '/nonexistent' } },
     },
   }

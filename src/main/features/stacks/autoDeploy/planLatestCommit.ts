@@ -20,6 +20,7 @@ import { planSource } from '../plan/planFromFiles.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { collectFingerprints } from '../stackTools.ts'
 import type { PlanContext, PlanRequest } from '../plan/planningPhases.ts'
+import { createTranslator } from '../files/translateProject.ts'
 
 /** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
 export const hasStackServices = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
@@ -76,12 +77,18 @@ export async function readNewestFiles(
 ): Promise<NewestFiles> {
   const { engine, stacks } = context
   const location = getTrackedLocation(history, request)
-  const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
+  const last = history[0] ?? getLastGitRevision(history, request.stack)
+  const { revision, document } = last
+  const translate = createTranslator(last, stacks)
   const { git } = document.source
   if (git === undefined) {
     // This is the stack's first deploy from Git, so carry over only the previous revision's variables.
     const { source } = await readRepository(location, stacks.git, signal)
-    return { source: { ...source, variablesOf: revision.id }, conflicts: [], isBaseMissing: false }
+    return {
+      source: { ...(translate?.(source) ?? source), variablesOf: revision.id },
+      conflicts: [],
+      isBaseMissing: false,
+    }
   }
   const deployedSource = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
   const variables = stacks.variables.get(revision.id, document.variables) ?? {}
@@ -98,6 +105,7 @@ export async function readNewestFiles(
     choices: request.choices,
     replacesRotated: request.replacesRotated === true,
     variables,
+    translate,
     git: stacks.git,
     signal,
   })

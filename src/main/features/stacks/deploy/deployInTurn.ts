@@ -19,43 +19,68 @@ export type AcceptedDeploy = AcceptedAction & {
   readonly isStuck?: (state: ClusterState) => boolean
 }
 
-/** @param start plans and starts the deploy. It is called once the lock is held. */
+/** Steps that must run before the deploy can start, such as builds. They run without the lock. */
+export interface Preparation {
+  readonly steps: readonly Step[]
+  /** The ID of the stack's newest revision before the steps. */
+  readonly revision: string | undefined
+}
+
+export interface Turn {
+  /** True if the stack may have changed since the deploy was requested. */
+  readonly hasWaited: boolean
+  /** Set once its steps have run. */
+  readonly preparation: Preparation | undefined
+}
+
+/** @param start plans and starts the deploy. It is called once the lock is held, and again after a preparation. */
 export async function deployInTurn(
   { stack, action }: { readonly stack: string; readonly action: Action },
   { engine, tools, signal }: ActionContext<StackActionTools>,
-  start: (engine: Engine, signal: AbortSignal, hasWaited: boolean) => Promise<AcceptedDeploy>,
+  start: (engine: Engine, signal: AbortSignal, turn: Turn) => Promise<AcceptedDeploy | Preparation>,
 ): Promise<AcceptedAction> {
   const lock = tools.stacks.history.createLock(tools.connection.id, stack, describeAuthor(tools.caller))
   const holder = await lock.tryAcquire(signal)
   let deploy: AcceptedDeploy | undefined
+  /** The steps to run before the next call of `start`. */
+  let before = holder === null ? [] : [createWaitStep(lock, stack, holder)]
+  let preparation: Preparation | undefined
+  const tryStart = async (current: Engine, each: AbortSignal, hasWaited: boolean): Promise<void> => {
+    const started = await start(current, each, { hasWaited, preparation })
+    if (!('steps' in started)) return void (deploy = started)
+    // A long build must not hold back a rollback.
+    await lock.release()
+    const needs = started.steps.map((step, index) => step.id ?? String(index))
+    before = [
+      ...started.steps.map((step, index) => ({ id: String(index), ...step })),
+      { ...createWaitStep(lock, stack, 'other deploys'), needs },
+    ]
+    preparation = started
+  }
   try {
-    if (holder === null) deploy = await start(engine, signal, false)
+    if (holder === null) await tryStart(engine, signal, false)
   } catch (error) {
     await lock.release()
     throw error
   }
-
   async function* run(steps: StepTools, stop: AbortSignal): AsyncGenerator<StepStatus> {
     let waited: StepStatus['steps'] = []
-    if (holder !== null) {
+    while (before.length > 0) {
+      const [earlier, pending] = [waited, before]
+      before = []
       const planStep: Step = {
         title: 'Plan again',
         facts: { isReplan: true },
         async *run(stepTools, each) {
-          deploy = await start(await stepTools.engine(each), each, true)
+          await tryStart(await stepTools.engine(each), each, true)
           yield { detail: '' }
-          return { state: 'done', detail: [...deploy.warnings, ...lock.listWarnings()].join(' ') }
+          return { state: 'done', detail: [...(deploy?.warnings ?? []), ...lock.listWarnings()].join(' ') }
         },
       }
       const summary = { done: () => 'Started', describeState: () => 'Nothing was applied' }
       try {
-        for await (const status of runSteps(
-          [createWaitStep(lock, stack, holder), planStep],
-          summary,
-          steps,
-          stop,
-        )) {
-          waited = status.steps
+        for await (const status of runSteps([...pending, planStep], summary, steps, stop)) {
+          waited = [...earlier, ...status.steps]
           // While all listed steps are done, `deploy --detach` would assume that Docker has every change.
           const shown = [
             ...waited,

@@ -11,9 +11,11 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
-import { deployInTurn, type AcceptedDeploy } from './deployInTurn.ts'
+import { deployInTurn, type AcceptedDeploy, type Preparation, type Turn } from './deployInTurn.ts'
 import { checkReplacement } from '../plan/replacement.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
+import { createImageSteps } from '../build/imageSteps.ts'
+import { withPrunedBuilds } from '../build/pruneBuilds.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -41,8 +43,14 @@ export function deployPlan(
 ): Promise<AcceptedAction> {
   const { stack, blocked } = pendingPlan.plan
   if (blocked) return Promise.reject(blockedError(pendingPlan))
-  return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each, hasWaited) =>
-    startDeploy(current, await refreshPlan(pendingPlan, hasWaited, tools, each), action, tools, each),
+  return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each, turn) =>
+    startDeploy(
+      current,
+      await refreshPlan(pendingPlan, turn.hasWaited, tools, each),
+      action,
+      { tools, turn },
+      each,
+    ),
   )
 }
 
@@ -79,12 +87,15 @@ export async function startDeploy(
   engine: Engine,
   pendingPlan: PendingPlan,
   action: Action,
-  tools: StackActionTools,
+  { tools, turn }: { readonly tools: StackActionTools; readonly turn: Turn },
   signal: AbortSignal,
-): Promise<AcceptedDeploy> {
-  const { plan, replacement } = pendingPlan
+): Promise<AcceptedDeploy | Preparation> {
+  const { plan, replacement, images } = pendingPlan
   const checked = await checkReplacement(pendingPlan, signal)
   if (checked.plan.blocked) throw blockedError(checked)
+  if (turn.preparation !== undefined) assertStillPrepared(pendingPlan, turn.preparation)
+  else if (plan.builds !== undefined || images?.needsCopies === true)
+    return { steps: createImageSteps(pendingPlan, tools), revision: pendingPlan.newestRevision?.id }
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
@@ -110,9 +121,15 @@ export async function startDeploy(
       kind: 'steps',
       run: (steps, stop) =>
         withFingerprints(
-          withSiteGuard(
-            runDeploySteps(pendingPlan, existingIds, tools, steps, stop, callbacks),
-            siteGuard,
+          withPrunedBuilds(
+            withSiteGuard(
+              runDeploySteps(pendingPlan, existingIds, tools, steps, stop, callbacks),
+              siteGuard,
+              stop,
+            ),
+            pendingPlan,
+            tools,
+            steps,
             stop,
           ),
         ),
@@ -130,6 +147,18 @@ export async function startDeploy(
     isStuck,
     version,
   }
+}
+
+/** A deploy or rollback that came during the build is the later request, so this deploy must not undo it. */
+function assertStillPrepared({ plan, newestRevision: newest }: PendingPlan, { revision }: Preparation): void {
+  if (newest?.id === revision && plan.builds === undefined) return
+  throw new AppError(
+    'engine.conflict',
+    newest === undefined || newest.id === revision
+      ? `The files of ${plan.stack} changed during the build.`
+      : `${newest.author} deployed revision ${newest.number} of ${plan.stack} during the build.`,
+    { hint: 'Check the stack’s history, and deploy again.' },
+  )
 }
 
 export function blockedError({ plan }: PendingPlan): AppError {

@@ -4,6 +4,7 @@ import type { GitDeps } from '../../../core/git/runGit.ts'
 import { findChangedSecrets, mergeSecretFiles, type SecretMergeOptions } from './mergeSecretFiles.ts'
 import { mergeStackFiles, type FindBase, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'
 import { digestComposeFiles, readEarlierCommit, readRepository, type GitSource } from './readRepository.ts'
+import { setAsideGenerated, type Translate } from './translateProject.ts'
 
 export interface NewestFiles extends MergedSource {
   /** True if the deployed commit no longer exists, so that edits cannot be told from the repository's changes. */
@@ -19,12 +20,17 @@ export interface NewestFiles extends MergedSource {
 export async function fetchNewestFiles(
   deployed: GitSource,
   location: GitLocation,
-  options: MergeOptions & SecretMergeOptions & { readonly replacesRotated?: boolean },
+  options: MergeOptions &
+    SecretMergeOptions & { readonly replacesRotated?: boolean; readonly translate?: Translate | null },
 ): Promise<NewestFiles> {
-  const { git, signal } = options
-  const { source: fetched } = await readRepository(location, git, signal)
+  const { git, translate, signal } = options
+  const { source: committed } = await readRepository(location, git, signal)
+  const fetched = translate?.(committed) ?? committed
   const isSameCommit = fetched.git.commit === deployed.git.commit && location.path === deployed.git.path
-  const earlier = isSameCommit ? fetched : await readMergeBase(deployed.git, location.url, git, signal)
+  const original = isSameCommit ? committed : await readMergeBase(deployed.git, location.url, git, signal)
+  const earlier = original && (translate?.(original) ?? original)
+  const generated = translate ? setAsideGenerated(deployed, earlier ?? fetched) : undefined
+  const edited = generated?.source ?? deployed
   const paths = new Set(fetched.files.map((file) => file.path))
   // The main Compose file may have been renamed.
   const [oldMain = '', newMain = ''] = [deployed.compose[0], fetched.compose[0]]
@@ -35,9 +41,9 @@ export async function fetchNewestFiles(
     compose: source.compose.map(rename),
     files: source.files.map((file) => ({ ...file, path: rename(file.path) })),
   })
-  const [ours, base] = [withNewPaths(deployed), earlier && withNewPaths(earlier)]
+  const [ours, base] = [withNewPaths(edited), earlier && withNewPaths(earlier)]
   const { composeDigest = digestComposeFiles(deployed) } = deployed.git
-  const isEdited = composeDigest !== digestComposeFiles(deployed)
+  const isEdited = composeDigest !== digestComposeFiles(edited)
   const findBase: FindBase = (path) => {
     if (base !== null) return base.files.find((file) => file.path === path)
     if (isEdited && ours.compose.includes(path)) return null
@@ -65,7 +71,7 @@ export async function fetchNewestFiles(
   }
   const withSecrets = await mergeSecretFiles(base, ours, merged, options)
   return {
-    source: withSecrets.source,
+    source: generated?.restore(withSecrets.source) ?? withSecrets.source,
     conflicts: [...conflicts, ...withSecrets.conflicts],
     isBaseMissing: base === null,
     changedSecrets,
@@ -78,7 +84,7 @@ async function readMergeBase(
   url: string,
   deps: GitDeps,
   signal: AbortSignal,
-): Promise<StackSource | null> {
+): Promise<GitSource | null> {
   const fromNewUrl = await readEarlierCommit({ ...deployed, url }, deps, signal)
   if (fromNewUrl !== null || url === deployed.url) return fromNewUrl?.source ?? null
   const fromOldUrl = await readEarlierCommit(deployed, deps, signal).catch(() => null)

@@ -49,11 +49,7 @@ export async function readStackFolder(
   if (stats === null)
     throw invalidPathError(`${absolutePath} does not exist.`, 'Enter the full path of a folder or file.')
   const isFile = stats.isFile()
-  if (isFile && !yamlExtension.test(absolutePath))
-    throw invalidPathError(
-      `${basename(absolutePath)} is not a Compose file.`,
-      'Choose a file that ends with .yml or .yaml.',
-    )
+  if (isFile && !yamlExtension.test(absolutePath)) throw notComposeError(basename(absolutePath))
   const folder = await realpath(isFile ? dirname(absolutePath) : absolutePath)
   const reader = new StackFileReader(
     folder,
@@ -71,6 +67,40 @@ export async function readStackFolder(
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
 
+/**
+ * Reads the named files of a project. Throws like `readStackFolder`.
+ * @param compose relative to `path`
+ * @param root no file outside this folder is read
+ */
+export async function readComposeFiles(
+  path: string,
+  compose: readonly string[],
+  signal: AbortSignal,
+  root?: string,
+): Promise<StackSource> {
+  const folder = await realpath(path).catch(() => {
+    throw invalidPathError(
+      `${path} does not exist on this computer.`,
+      'Deploy the project from its current folder.',
+    )
+  })
+  const other = compose.find((each) => !yamlExtension.test(each))
+  if (other !== undefined) throw notComposeError(other)
+  const reader = new StackFileReader(folder, root ?? folder, NO_GIT_INDEX, signal)
+  for (const each of compose) await reader.readRequired(each)
+  await readReferencedFiles(compose, reader)
+  return {
+    files: reader.files(),
+    compose: [...compose],
+    env: {},
+    profiles: [],
+    origin: { folder, home: homedir() },
+  }
+}
+
+const notComposeError = (name: string): AppError =>
+  invalidPathError(`${name} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
+
 export async function readReferencedFiles(
   compose: readonly string[],
   reader: Pick<StackFileReader, 'readOptional' | 'textOf'>,
@@ -83,7 +113,8 @@ export async function readReferencedFiles(
     seen.add(next)
     const text = reader.textOf(next)
     if (text === null) continue
-    const directory = next.includes('/') ? next.slice(0, next.lastIndexOf('/')) : ''
+    // Paths in merged files are relative to the first file, and those in an included file to that file.
+    const directory = joinRelative(compose.includes(next) ? (compose[0] ?? '') : next, '..')
     const { files, compose: includedFiles, mounts } = findReferencedFiles(text)
     for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
     for (const each of mounts) await reader.readOptional(joinRelative(directory, each), 'mount')
@@ -97,6 +128,19 @@ export async function readReferencedFiles(
       }
     }
   }
+}
+
+/** Returns the files that Compose reads in a folder without `-f`, or nothing. */
+export function findDefaultFiles(names: readonly string[], candidates = composeNames.slice(0, 4)): string[] {
+  const main = candidates.find((name) => names.includes(name))
+  return main === undefined
+    ? []
+    : [
+        main,
+        ...overridesOf(main)
+          .filter((name) => names.includes(name))
+          .slice(0, 1),
+      ]
 }
 
 const overridesOf = (main: string): string[] =>
@@ -117,11 +161,8 @@ async function findComposeFiles(folder: string, root: string | null): Promise<st
       cause,
     )
   })
-  const main = composeNames.find((name) => names.includes(name))
-  if (main !== undefined) {
-    const override = overridesOf(main).find((name) => names.includes(name))
-    return override === undefined ? [main] : [main, override]
-  }
+  const standard = findDefaultFiles(names, composeNames)
+  if (standard.length > 0) return standard
   const yaml = names.filter((name) => yamlExtension.test(name) && !isFileManagerFile(name))
   if (yaml.length === 1 && yaml[0] !== undefined) return [yaml[0]]
   if (root !== null) throw await composeFileNotFoundError(relativePosixPath(root, folder), root)

@@ -8,7 +8,7 @@ import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
-import { shouldResolveImage } from '../../../core/compose/convert/updateSpec.ts'
+import { shouldResolveImage, imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { type StackRequests, stackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
@@ -42,7 +42,6 @@ import {
 } from '../../services/index.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { findMovedTags, findRevisionImages, withImages } from '../revisions/revisionImages.ts'
-import { getPath, textOf } from '../../../../shared/util/json.ts'
 import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
@@ -61,6 +60,9 @@ import { listUnpinnedPaths, planVolumes } from './planVolumes.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 import { listRisks, runPreflight, toPlanFindings, type PreflightContext } from '../../preflight/index.ts'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import type { ImageBuild } from '../build/nameBuilds.ts'
+import { planBuiltImages } from '../build/planBuiltImages.ts'
 
 export interface PlanOptions {
   readonly connectionId: string
@@ -90,6 +92,10 @@ export interface PlanOptions {
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
   readonly replacedProject?: ProjectOnNode | undefined
+  /** The images that can be built if no node has them. */
+  readonly builds?: readonly ImageBuild[]
+  /** See the contract of `stacks.plan`. */
+  readonly rebuild?: boolean | undefined
   /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }
@@ -117,7 +123,7 @@ export async function createDeployPlan(
   options: PlanOptions,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
-  const { engine, state, logins, history } = deps
+  const { engine, logins, history } = deps
   const { stack, file, source, prune, connectionId, rollbackTarget, replacedProject } = options
   const resolveImage = options.keepImages === true ? 'changed' : options.resolveImage
   const requestsFromFile = stackRequests(file, stack, engine.apiVersion)
@@ -130,18 +136,22 @@ export async function createDeployPlan(
     deps.scaledByLoad,
   )
   const passwords = checkSharePasswords(scaled.requests, source.env)
-  const { requests } = passwords
-  const resolveModeFor = (name: string) => (pinnedImages.has(name) ? 'always' : resolveImage)
+  const built = await planBuiltImages(passwords.requests, options, deps, signal)
+  const { requests, state } = built
+  const builtServices = new Set(
+    requests.services.flatMap(({ name, spec }) => (parseBuiltImage(imageOf(spec)) === null ? [] : name)),
+  )
+  const resolveModeFor = (name: string) =>
+    pinnedImages.has(name) || builtServices.has(name) ? 'always' : resolveImage
   const liveRevisions = findLiveRevisions(history, live, stack, deps.scaledByLoad)
   const liveByName = new Map(live.services.map((each) => [each.name, each]))
   const stackServices = live.services.filter((each) => each.stack === stack)
   const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
-  const imageIn = (spec: unknown): string => textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
   const imagesToResolve = requests.services
     .filter(({ name, spec }) =>
       shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
     )
-    .map(({ spec }) => imageIn(spec))
+    .map(({ spec }) => imageOf(spec))
   const volumeNames = findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)
   // A routine deploy must not contact every node only for networks that its services already use.
   const checksNetworks =
@@ -171,7 +181,7 @@ export async function createDeployPlan(
   const configs = planObjects('config', requests.configs, live, { ...lookups, hasValue: () => true })
   const imagesToRenew = new Set<string>()
   if (options.renewCredentials)
-    for (const image of new Set(requests.services.map(({ spec }) => imageIn(spec))))
+    for (const image of new Set(requests.services.map(({ spec }) => imageOf(spec))))
       if (!resolvedImages.get(image)?.isLoginRefused && (await logins(image)) !== null)
         imagesToRenew.add(image)
   const planWith = (builds?: LocalBuilds) =>
@@ -191,7 +201,7 @@ export async function createDeployPlan(
   // A rollback must not restart a service only to start a newer build.
   const imageChanges = (rollbackTarget === undefined ? draft.desired : []).flatMap(
     ({ live: existing, spec }) =>
-      existing === null ? [] : { id: existing.id, current: imageIn(existing.spec), requested: imageIn(spec) },
+      existing === null ? [] : { id: existing.id, current: imageOf(existing.spec), requested: imageOf(spec) },
   )
   const builds = await compareLocalBuilds(imageChanges, deps, signal)
   const services = builds.size === 0 ? draft : planWith(builds)
@@ -230,6 +240,7 @@ export async function createDeployPlan(
   const proposal = proposeDeploy(desiredServices, services.items, removed)
   const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {
     ...deps,
+    state,
     signal,
     // A relative path names a folder on this computer. An empty folder on the node would hide that mistake.
     mayCreate:
@@ -238,6 +249,7 @@ export async function createDeployPlan(
   })
   const { problems, existingProblems } = await runPreflight(proposal, {
     ...deps,
+    state,
     signal,
     // The deploy applies the stricter checks for rules.
     isUnattended: false,
@@ -269,6 +281,7 @@ export async function createDeployPlan(
     ...findLongNames(requests),
     ...findNameConflicts(desiredServices, stack),
     ...findModeChanges(desiredServices),
+    ...built.findings,
     ...networks.findings,
     ...secrets.findings,
     ...configs.findings,
@@ -324,6 +337,13 @@ export async function createDeployPlan(
       ...(folders.length > 0 && {
         folders: folders.map(({ path, node }) => ({ path, node: node.hostname })),
       }),
+      ...(built.builds.length > 0 && {
+        builds: built.builds.map((each) => ({
+          services: [...each.services],
+          image: each.image,
+          node: each.node.hostname,
+        })),
+      }),
       findings: sortWorstFirst(findings),
       blocked: findings.some(({ severity }) => severity === 'error'),
       // Do not offer to change the running service, because this deploy would overwrite that change.
@@ -349,6 +369,7 @@ export async function createDeployPlan(
     listedNetworks: requests.networks.filter((each) => !networks.desired.includes(each)),
     objects: [...secrets.desired, ...configs.desired],
     services: desiredServices,
+    images: { builds: built.builds, needsCopies: built.needsCopies },
     folders,
     fills: volumes.fills,
     removed,

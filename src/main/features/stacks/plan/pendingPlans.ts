@@ -15,6 +15,7 @@ import type { VolumeFill } from './planVolumeFiles.ts'
 import type { ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 import type { Replacement } from './replacement.ts'
+import type { ImageWork } from '../build/planBuiltImages.ts'
 
 export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'canKeepImage'> {
   /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
@@ -66,6 +67,7 @@ export interface PendingPlan {
   readonly listedNetworks: StackRequests['networks']
   readonly objects: readonly DesiredObject[]
   readonly services: readonly DesiredService[]
+  readonly images?: ImageWork
   readonly folders?: readonly NewHostFolder[]
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]

@@ -31,6 +31,8 @@ import {
   type PlanRequest,
 } from './planningPhases.ts'
 import { findHistoryProblems } from './findHistoryProblems.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { nameBuilds } from '../build/nameBuilds.ts'
 
 /**
  * Throws AppError `compose.invalid` if the files have errors, and lists them in `details.problems`. Docker errors are
@@ -41,15 +43,18 @@ export async function planSource(
   request: PlanRequest,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
-  const original = await loadValidFiles(request, signal)
-  const planning = await startPlanning(context, request, original.file, signal)
   const load = (source: StackSource) => loadValidFiles({ ...request, source }, signal)
+  const checked = await load(request.source)
+  const named = await nameBuilds(request.source, { ...request, git: context.stacks.git }, signal)
+  const original = named.source === request.source ? checked : await load(named.source)
+  const planning = await startPlanning(context, request, original.file, signal)
 
-  const versioned = await chooseObjectVersions(planning, request.source)
+  const versioned = await chooseObjectVersions(planning, named.source)
   // The editor does not show the pins, so line numbers must refer to the files without them.
-  const unpinned = versioned.source === request.source ? original : await load(versioned.source)
+  const unpinned = versioned.source === named.source ? original : await load(versioned.source)
 
-  const pinned = request.prepareStorage ? await pinData(planning, versioned.source) : undefined
+  const isProject = request.rollbackTarget === undefined && readProjectRecord(named.source) !== null
+  const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
   const edited = pinned?.source ?? versioned.source
   const { file } = edited === versioned.source ? unpinned : await load(edited)
 
@@ -58,6 +63,7 @@ export async function planSource(
     source,
     files: edited.files,
     file,
+    builds: named.builds,
     isSameSecret: (id, data) =>
       versioned.matchingIds?.has(id) === true || matchesFingerprint(planning.fingerprints, id, data),
     findings: [
@@ -83,7 +89,7 @@ export async function planSource(
 
 async function compareWithSwarm(
   planning: Planning,
-  options: Pick<PlanOptions, 'source' | 'files' | 'file' | 'isSameSecret' | 'findings'>,
+  options: Pick<PlanOptions, 'source' | 'files' | 'file' | 'builds' | 'isSameSecret' | 'findings'>,
 ): Promise<PendingPlan> {
   const { state, stacks, request, signal } = planning
   const { connectionId, stack, replacement } = request

@@ -136,11 +136,21 @@ export function stackPlanHandlers({
             ? { author: describeAuthor(call.caller) }
             : undefined
           const createFolders = request.prepareStorage === true && mayCreateHostFolders(call.caller)
+          const { role, clusters: allowed, stacks: scope } = call.caller.access ?? {}
+          const mayReadFolder = role === undefined || (role === 'admin' && allowed === null && scope === null)
           const replacement =
             request.replacedProject && (await prepareReplacement(request, request.replacedProject, signal))
           return planSource(
             context,
-            { ...request, ...resolved, connection, secretBaseline, createFolders, replacement },
+            {
+              ...request,
+              ...resolved,
+              connection,
+              secretBaseline,
+              createFolders,
+              mayReadFolder,
+              replacement,
+            },
             signal,
           )
         },
@@ -216,10 +226,8 @@ export function stackPlanHandlers({
       const history = await readHistory(connectionId, stack, signal, true)
       if (history[0]?.document.source.git === undefined) return null
       const place = getTrackedLocation(history, { stack })
-      const { commits } = await branches.compare(
-        { ...getLastGitRevision(history, stack).git, ...place },
-        signal,
-      )
+      const last = getLastGitRevision(history, stack)
+      const { commits } = await branches.compare({ ...last.git, ...place }, last, signal)
       return { place, commits: [...commits] }
     },
     newTemplate: async ({ connectionId, stack }, { signal }) => {

@@ -27,6 +27,7 @@ import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProjec
 import { pinStack } from '../storageNode/pinStack.ts'
 import type { Replacement } from './replacement.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 
 export interface PlanRequest {
   readonly connectionId: string
@@ -54,6 +55,9 @@ export interface PlanRequest {
   readonly renewCredentials?: boolean | undefined
   /** See the contract of `stacks.plan`. */
   readonly prepareStorage?: boolean | undefined
+  readonly rebuild?: boolean | undefined
+  /** Whether builds may read the project's folder on this computer. */
+  readonly mayReadFolder?: boolean
   readonly storageNodes?: StorageChoices | undefined
   readonly replacedProject?: ProjectOnNode | undefined
   readonly replacement?: Replacement | undefined
@@ -146,7 +150,13 @@ export function pinData(planning: Planning, source: StackSource) {
       readFreeDisk: () => stacks.freeDisk(connectionId, signal),
       inspect,
       lookUpImages: (images) =>
-        lookUpImages(engine, request.resolveImage === 'never' ? [] : images, logins, signal, imageCache),
+        lookUpImages(
+          engine,
+          images.filter((image) => request.resolveImage !== 'never' && parseBuiltImage(image) === null),
+          logins,
+          signal,
+          imageCache,
+        ),
     },
   )
 }

@@ -9,6 +9,8 @@ import type { AutoscaledServices } from '../plan/autoscaledReplicas.ts'
 import { toStackRequests } from './compareRevisions.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import { splitEnvFile } from './stripSecretsFromFiles.ts'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { withBuildConstraint } from '../build/locateImages.ts'
 
 /** A deploy completes these fields from the registry, so the files cannot reproduce their hashes. */
 const IMAGE_FIELDS = /^(?:image|platforms\..*|deploy\.labels\.com\.docker\.stack\.image)$/
@@ -41,13 +43,16 @@ export async function recoverValues(
     const { file } = await loadInWorker({ ...source, files, env }, signal)
     if (file === null || [...missing].some((name) => file.read.variables.has(name) && !(name in env)))
       continue
-    const isConfirmed = toStackRequests(file, revision.stack).services.every(
-      ({ name, spec }) =>
-        toTaggedName(imageOf(spec)) === toTaggedName(document.images[name] ?? '') &&
-        findDrift(serviceFields(canonicalizeSpec(spec, new Map())), document.digests[name] ?? {}).every(
+    const isConfirmed = toStackRequests(file, revision.stack).services.every(({ name, spec }) => {
+      const image = document.images[name] ?? ''
+      const fields = serviceFields(canonicalizeSpec(withBuildConstraint(spec, image), new Map()))
+      return (
+        (parseBuiltImage(image) !== null || toTaggedName(imageOf(spec)) === toTaggedName(image)) &&
+        findDrift(fields, document.digests[name] ?? {}).every(
           (field) => IMAGE_FIELDS.test(field) || (field === 'replicas' && autoscaled.has(name)),
-        ),
-    )
+        )
+      )
+    })
     if (isConfirmed) return { ...source, files, env }
   }
   return null

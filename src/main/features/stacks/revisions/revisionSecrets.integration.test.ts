@@ -69,6 +69,7 @@ async function setUpStack(live: Live = {}) {
     nodeHost: () => expect.fail(),
     freeDisk: async () => new Map(),
     scaledByLoad: () => new Set<string>(),
+    shares: { list: () => [] },
     git: { env: {} },
   }
   const context: PlanContext = {

@@ -37,9 +37,9 @@ export async function rollBackStack(
   return deployInTurn(
     { stack: action.stack, action: rest },
     { engine, tools, signal },
-    async (current, each) => {
+    async (current, each, turn) => {
       const { pendingPlan } = await planRestore(current, action, tools, await tools.clusterState(each), each)
-      return startDeploy(current, pendingPlan, rest, tools, each)
+      return startDeploy(current, pendingPlan, rest, { tools, turn }, each)
     },
   )
 }

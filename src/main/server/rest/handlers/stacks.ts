@@ -5,7 +5,13 @@ import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describ
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import { resolveImage, stackFile, stackName, type StackSource } from '../../../../shared/model/swarm/stack.ts'
+import {
+  resolveImage,
+  stackFile,
+  stackName,
+  type StackSource,
+  adaptChoices,
+} from '../../../../shared/model/swarm/stack.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { MIB } from '../../../../shared/util/unitSizes.ts'
 import { operationResult, waitForOperation, waitFromBody } from '../runActionAndWait.ts'
@@ -56,6 +62,8 @@ const deployBody = z.object({
     .max(4096)
     .refine((path) => isAbsoluteLocalPath(path), 'The folder must be an absolute path.')
     .optional(),
+  /** If set, the files are a Compose project, which is translated and built. Its build contexts are in `files`. */
+  project: z.union([z.boolean(), z.object({ choices: adaptChoices })]).optional(),
   prune: z.boolean().default(false),
   resolveImage: resolveImage.default('always'),
   dryRun: z.boolean().default(false),
@@ -81,11 +89,20 @@ export const deploy: Handler = {
     const input = parseInput(deployBody, Object.fromEntries(given))
     const { name: stack, prune, resolveImage: resolve } = input
     const connectionId = await resolveConnection(request)
+    const { project = false } = input
+    const choices = typeof project === 'object' ? project.choices : {}
+    const { source } = project
+      ? await client.stacks.adapt(
+          { connectionId, stack, source: toProjectSource(input), choices },
+          { signal },
+        )
+      : { source: toStackSource(input) }
     const plan = await client.stacks.plan(
       {
         connectionId,
         stack,
-        source: toStackSource(input),
+        source,
+        versionObjects: project !== false,
         prune,
         resolveImage: resolve,
         keepRotatedSecrets: true,
@@ -110,6 +127,12 @@ export const deploy: Handler = {
     const withPlan = (operation: Operation) => ({ ...operation, plan })
     return data(withPlan(await waitForOperation(request, started, waitFromBody(input.wait, 30), withPlan)))
   },
+}
+
+/** As in Compose, `.env` is read. Paths refer to the request's files instead of a folder. */
+function toProjectSource(input: z.output<typeof deployBody>): StackSource {
+  const { files, compose, env, profiles } = toStackSource(input)
+  return { files, compose, env, profiles }
 }
 
 function toStackSource({ compose, env, files, profiles, folder }: z.output<typeof deployBody>): StackSource {

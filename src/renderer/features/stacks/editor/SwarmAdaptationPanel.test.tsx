@@ -34,6 +34,7 @@ it('links to the share test for a manually entered share, but not for a saved on
           adaptations: [{ ...adaptation, way, text: way === 'nfs' ? '' : null }],
           source: source(''),
           problems: [],
+          name: null,
         }),
       },
     },

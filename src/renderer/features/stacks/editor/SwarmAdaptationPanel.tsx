@@ -50,12 +50,13 @@ const effectStatuses: Readonly<
 export function SwarmAdaptationPanel(props: SwarmAdaptationPanelProps) {
   const { stack, source, project, onApply, onShow, onClose } = props
   const client = useClient()
+  const connectionId = useConnectionId()
   const [choices, setChoices] = useState<AdaptChoices>({})
   const [debouncedChoices] = useDebouncedValue(choices, 250)
   const query = useQuery({
     queryKey: ['adapt', sourceKey(source), stack, debouncedChoices],
     queryFn: ({ signal }) =>
-      client.stacks.adapt({ source, stack, project, choices: debouncedChoices }, { signal }),
+      client.stacks.adapt({ connectionId, source, stack, project, choices: debouncedChoices }, { signal }),
     gcTime: 0,
     staleTime: Infinity,
     retry: false,

@@ -1,0 +1,127 @@
+// The demo engine builds nothing, so builds.lab.ts tests the builds.
+import { delimiter, join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
+import { startFastClock } from '../../testing/fastClock.ts'
+import { createProjectFolder, type Files } from '../../testing/stacks/projectFolder.ts'
+import type { Report } from './report.ts'
+import type { Terminal } from './terminal.ts'
+
+let demo: DemoEngine
+let count = 0
+
+beforeAll(startFastClock)
+beforeAll(async () => {
+  demo = await startDemoEngine({ nodes: 3, services: 0, randomEvents: false, speed: 100 })
+})
+afterAll(() => demo.close())
+
+const web = (more = '') => `services:\n  web:\n    image: nginx:\${TAG:-1}\n    restart: always\n${more}`
+
+function create(files: Files, name = `shop${(count += 1)}`) {
+  const project = createProjectFolder(name, files, { env: { DOCKER_HOST: `unix://${demo.socketPath}` } })
+  const plan = async (flags = '', terminal: Partial<Terminal> = {}) => {
+    const { out, err } = await project.run(`up --dry-run --json ${flags}`.trim(), terminal)
+    const report: Report = JSON.parse(out)
+    const services = report.plan?.items.filter(({ kind }) => kind === 'service') ?? []
+    const field = (key: string) =>
+      services[0]?.fields.find((each) => each.name === key)?.after?.replace(/@.*/, '')
+    return { ...report, err, field, services: services.map((each) => each.name) }
+  }
+  return { ...project, name, plan }
+}
+
+test('names the stack as Compose does', async () => {
+  const project = create({ 'compose.yaml': web() }, 'My Shop.2')
+  expect((await project.plan()).services).toEqual(['myshop2_web'])
+  project.write({ 'compose.yaml': `name: named\n${web()}` })
+  expect((await project.plan()).services).toEqual(['named_web'])
+  project.write({ '.env': 'COMPOSE_PROJECT_NAME=fromenv' })
+  expect((await project.plan()).services).toEqual(['fromenv_web'])
+  expect((await project.plan('-p given')).services).toEqual(['given_web'])
+})
+
+test('takes variables from the shell, then from --env-file or else .env', async () => {
+  const environment = '    environment: { A: "${A:-unset}", URL: "${URL:-unset}" }\n'
+  const project = create({
+    'compose.yaml': web(environment),
+    '.env': 'TAG=2\nA=dot\nURL=http://${SITE}',
+    'prod.env': 'TAG=3',
+  })
+  const fromShell = await project.plan('', { env: { TAG: '4', SITE: 'shop' } })
+  expect([fromShell.field('image'), fromShell.field('environment.URL')]).toEqual(['nginx:4', 'http://shop'])
+  expect((await project.plan()).field('image')).toBe('nginx:2')
+  const fromFile = await project.plan('--env-file prod.env')
+  expect([fromFile.field('image'), fromFile.field('environment.A'), fromFile.plan?.findings]).toEqual([
+    'nginx:3',
+    'unset',
+    [],
+  ])
+})
+
+test('finds the files in a parent folder, through -f and through COMPOSE_FILE', async () => {
+  const project = create({
+    'compose.yaml': web(),
+    'deploy/prod.yml':
+      'services: { web: { env_file: "${STAGE:-prod}.env", volumes: [./site.conf:/etc/site.conf:ro] } }',
+    'prod.env': 'MODE=prod',
+    'site.conf': 'listen 80',
+  })
+  expect((await project.plan('', { cwd: join(project.folder, 'deploy') })).services).toEqual([
+    `${project.name}_web`,
+  ])
+  const merged = await project.plan('-f compose.yaml -f deploy/prod.yml')
+  expect(merged.field('environment.MODE')).toBe('prod')
+  expect(merged.plan?.items.map(({ kind }) => kind)).toContain('config')
+  project.write({ '.env': `COMPOSE_FILE=compose.yaml${delimiter}deploy/prod.yml` })
+  expect((await project.plan()).field('environment.MODE')).toBe('prod')
+  expect((await create({ 'README.md': '' }).plan()).error?.message).toContain('There is no Compose file')
+})
+
+test('uses profiles, and an override file only if it is named', async () => {
+  const project = create({
+    'compose.yaml': web('  tools: { image: nginx, profiles: [debug] }\n'),
+    'compose.override.yaml': 'services: { adminer: { image: nginx } }',
+  })
+  const list = async (flags: string) => (await project.plan(`-p a ${flags}`)).services.toSorted()
+  expect(await list('--profile debug')).toEqual(['a_tools', 'a_web'])
+  expect((await project.plan()).err).toContain('compose.override.yaml')
+  expect(await list('-f compose.yaml -f compose.override.yaml')).toEqual(['a_adminer', 'a_web'])
+})
+
+test('refuses a service that Swarm cannot run, even with --yes, and keeps the choice for later deploys', async () => {
+  const project = create({ 'compose.yaml': web('  zigbee: { image: nginx, devices: [/dev/ttyUSB0] }\n') })
+  const refused = await project.run('up --yes')
+  expect(refused.code).toBe(1)
+  expect(refused.err).toMatch(/Error: .*zigbee/)
+  expect(refused.err).toContain('--choose services.zigbee=omit')
+  expect((await project.plan('--choose services.zigbe=omit')).error?.message).toContain(
+    'no choice services.zigbe',
+  )
+  expect((await project.plan('--choose services.zigbee=skip')).error?.message).toContain('the option “skip”')
+
+  expect(await project.run('up --choose services.zigbee=omit')).toMatchObject({ code: 0 })
+  expect(await project.plan()).toMatchObject({ ok: true, changes: false, services: [`${project.name}_web`] })
+})
+
+test('reports a mistake at its line in the project’s file', async () => {
+  const project = create({ 'compose.yaml': web('    imagee: nginx\n') })
+  expect((await project.plan()).err).toContain('(compose.yaml:5)')
+})
+
+test('takes over a stack of another origin only with --adopt', async () => {
+  const project = create({ 'compose.yaml': web(), 'stack.yml': 'services: { web: { image: "nginx:2" } }' })
+  expect(await project.run(`deploy -c stack.yml ${project.name}`)).toMatchObject({ code: 0 })
+  expect(await project.run('up --yes')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('pass --adopt'),
+  })
+  expect(await project.run('up --adopt')).toMatchObject({ code: 0 })
+  expect(await project.plan()).toMatchObject({ ok: true, changes: false })
+})
+
+test('pins a service to the node with its data, and keeps that pin', async () => {
+  const project = create({ 'compose.yaml': web('    volumes: [data:/data]\nvolumes: { data: {} }\n') })
+  expect((await project.run('up')).out).toContain('node.hostname')
+  expect(await project.plan()).toMatchObject({ ok: true, changes: false })
+})

@@ -1,0 +1,145 @@
+// Reads the build contexts of a project from its folder, its commit or its uploaded files, and hashes them.
+import { createHash } from 'node:crypto'
+import { stat } from 'node:fs/promises'
+import { dirname, posix, resolve } from 'node:path'
+import type { ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
+import type { ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
+import { withClone } from '../../../core/git/cloneRepository.ts'
+import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
+import { expandPath, isInsideFolder } from '../../../core/platform/paths.ts'
+import { readTextFile } from '../../../core/platform/textFiles.ts'
+import {
+  applyIgnoreFile,
+  contextFromFiles,
+  contextFromFolder,
+  getSubcontext,
+  readDockerfile,
+  withFile,
+  type BuildContext,
+} from '../../images/index.ts'
+
+export interface ContextOrigin {
+  readonly source: StackSource
+  readonly kind: ProjectRecord['origin']
+  readonly git: GitDeps
+}
+
+export interface BuildInput {
+  readonly context: BuildContext
+  /** The Dockerfile's path in the context. */
+  readonly dockerfile: string
+}
+
+/** Throws AppError `input.invalid` if the context or the Dockerfile is missing. */
+export type ReadContext = (build: ResolvedBuild) => Promise<BuildInput>
+
+/** The name for a Dockerfile that is inline or outside of the context. */
+const ADDED_DOCKERFILE = '.swarmdeck.Dockerfile'
+
+/** A context can be read only while `work` runs, because a commit's files are in a temporary clone. */
+export async function withContexts<T>(
+  { source, kind, git }: ContextOrigin,
+  signal: AbortSignal,
+  work: (read: ReadContext) => Promise<T>,
+): Promise<T> {
+  if (kind === 'folder' && source.origin !== undefined)
+    return work(createReader(folderFiles(source.origin.folder, null, NO_GIT_INDEX, signal)))
+  if (kind !== 'git' || source.git === undefined) return work(createReader(uploadedFiles(source)))
+  const location = { ...source.git, ref: source.git.commit, withSubmodulesAndLfs: true }
+  return withClone(location, git, signal, async (target, root, _, index) => {
+    const folder = (await stat(target)).isFile() ? dirname(target) : target
+    return work(createReader(folderFiles(folder, root, index, signal)))
+  })
+}
+
+/** Paths are relative to the project's folder. Both functions return null if the path does not exist. */
+interface ProjectFiles {
+  readFolder(path: string, dockerfile: string): Promise<BuildContext | null>
+  readText(path: string): Promise<string | null>
+}
+
+const createReader =
+  (files: ProjectFiles): ReadContext =>
+  async (build) => {
+    const path = posix.normalize(build.dockerfile)
+    const isOutside = path.startsWith('../') || isAbsoluteLocalPath(path)
+    const dockerfile = build.inline !== undefined || isOutside ? ADDED_DOCKERFILE : path
+    let context = await files.readFolder(build.context, dockerfile)
+    if (context === null) throw notFoundError(`build context ${build.context}`)
+    if (dockerfile === ADDED_DOCKERFILE) {
+      const text =
+        build.inline ??
+        (await files.readText(isAbsoluteLocalPath(path) ? path : posix.join(build.context, path)))
+      if (text === null) throw notFoundError(`Dockerfile ${path}`)
+      context = withFile(context, { path: dockerfile, text, encoding: 'utf8' })
+    }
+    await readDockerfile(context, dockerfile)
+    return { context: await applyIgnoreFile(context, dockerfile), dockerfile }
+  }
+
+/** @param root the clone, outside of which a commit must not read anything. Null for an admin's own folder. */
+function folderFiles(
+  folder: string,
+  root: string | null,
+  index: GitIndex,
+  signal: AbortSignal,
+): ProjectFiles {
+  const locate = async (path: string): Promise<string | null> => {
+    const requested = resolve(folder, expandPath(path))
+    const found = await resolveLinks(requested, index)
+    if (root === null || isInsideFolder(root, found ?? requested)) return found
+    throw new AppError('input.invalid', `${path} is outside the repository.`, {
+      hint: 'Move the files into the repository, or deploy the project from a folder.',
+    })
+  }
+  return {
+    readFolder: async (path, dockerfile) => {
+      const found = await locate(path)
+      return found === null ? null : contextFromFolder(found, signal, { dockerfile, index })
+    },
+    readText: async (path) => {
+      const found = await locate(path)
+      return found === null ? null : readTextFile(found)
+    },
+  }
+}
+
+function uploadedFiles({ files, compose }: StackSource): ProjectFiles {
+  const locate = (path: string): string => posix.join(posix.dirname(compose[0] ?? ''), path, '.')
+  return {
+    readFolder: async (path) => {
+      const prefix = locate(path) === '.' ? '' : `${locate(path)}/`
+      const inside = files.filter((file) => file.path.startsWith(prefix))
+      return inside.length === 0 ? null : getSubcontext(contextFromFiles(inside), prefix)
+    },
+    readText: async (path) => files.find((file) => file.path === locate(path))?.text ?? null,
+  }
+}
+
+const notFoundError = (subject: string): AppError =>
+  new AppError('input.invalid', `The ${subject} was not found.`, {
+    hint: 'Check the path under “build”, and deploy the project from its folder or repository.',
+  })
+
+/**
+ * Leaves out what differs between checkouts of the same files: times, the group's write permission, and `.git`.
+ */
+export async function hashBuild(
+  { target, args }: ResolvedBuild,
+  { context, dockerfile }: BuildInput,
+  signal: AbortSignal,
+): Promise<string> {
+  const hash = createHash('sha256').update(stableStringify([dockerfile, target ?? '', args]))
+  for (const { path, mode, content } of context.entries.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
+    signal.throwIfAborted()
+    if (/(^|\/)\.git(\/|$)/.test(path)) continue
+    hash.update(JSON.stringify([path, mode & 0o755, content]))
+    if (content.kind === 'file') for await (const chunk of content.read()) hash.update(chunk)
+  }
+  return hash.digest('hex').slice(0, 12)
+}

@@ -1,0 +1,303 @@
+// Builds a project's images on a real swarm without a registry, and requests its page from outside.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import type { ActionInput } from '../../../../shared/actions/index.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { sendRequest, startTestHost } from '../../../../testing/server/webHostFixture.ts'
+import { createProjectFolder, labTerminal } from '../../../../testing/stacks/projectFolder.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+
+/** The lab's kernel may lack IPVS, so the page is published in host mode. */
+const compose = (deploy = '') => `services:
+  web:
+    build: { context: ./web, args: [GREETING] }
+    stop_grace_period: 0s
+    ports: [{ target: 80, published: 8080, mode: host }]
+    deploy: { endpoint_mode: dnsrr, update_config: { monitor: 1s }${deploy} }
+`
+const DOCKERFILE = `FROM registry.lab:5000/base:1
+ARG GREETING=
+COPY page.txt /www/page.txt
+RUN echo "$GREETING" >/www/greeting.txt
+`
+const files = { 'compose.yaml': compose(), 'web/Dockerfile': DOCKERFILE, 'web/page.txt': 'one' }
+
+describe.skipIf(!canStartLab)('a project with a built image', () => {
+  let lab: FreshLab
+  let app: LabApp
+  const docker = async (node: number, line: string) =>
+    (await lab.exec(`node${node}`, 'sh', '-ec', `docker ${line}`)).trim()
+  const pushBase = (version: string) =>
+    docker(
+      2,
+      `pull -q registry.lab:5000/web:${version} && docker tag registry.lab:5000/web:${version} registry.lab:5000/base:1 && docker push -q registry.lab:5000/base:1`,
+    )
+  const create = (name: string, nodes?: number[]) => createProjectFolder(name, files, labTerminal(lab, nodes))
+  const tasks = (stack: string) => docker(1, `service ps -q --no-trunc ${stack}_web`)
+  const swarmState = async (stack: string) => [
+    await tasks(stack),
+    await docker(1, "node inspect --format '{{.Spec.Labels}}' $(docker node ls -q)"),
+  ]
+  const countImages = async (node: number, stack: string) =>
+    Number(await docker(node, `images -q '127.0.0.1:47271/${stack}_build' | sort -u | wc -l`))
+  /** Returns the nodes' numbers and pages. */
+  async function visit(path = 'page.txt'): Promise<Record<string, string>> {
+    const pages = await Promise.all(
+      [1, 2, 3, 4].map((node) =>
+        fetch(`http://${lab.address(`node${node}`)}:8080/${path}`, {
+          signal: AbortSignal.timeout(2000),
+        }).then(
+          async (response) => [[node, (await response.text()).trim()] as const],
+          () => [],
+        ),
+      ),
+    )
+    return Object.fromEntries(pages.flat())
+  }
+  const page = async (path?: string) => Object.values(await visit(path)).join()
+  async function succeed(running: Promise<{ code: number; out: string; err: string }>) {
+    const { code, out, err } = await running
+    expect(code, out + err).toBe(0)
+    return out + err
+  }
+  const connect = (worksInBackground = false) =>
+    connectTestApp(
+      () => lab.ssh('node1'),
+      () =>
+        [2, 3, 4].map((node) => ({
+          host: lab.address(`node${node}`),
+          port: 22,
+          key: readFileSync(join(lab.folder, `node${node}/host_key.pub`), 'utf8')
+            .split(' ', 2)
+            .join(' '),
+        })),
+      worksInBackground,
+    )
+
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 2, more: { node3: 'sid-overlay2' }, managers: 1 })
+    await lab.lab('add', 'node4')
+    await pushBase('1.0')
+    app = await connect()
+  }, 600_000)
+  afterEach(async () => {
+    await docker(1, 'stack ls --format {{.Name}} | xargs -r docker stack rm')
+    await docker(1, 'node ls -q | xargs -n1 docker node update --availability active')
+    await expect.poll(() => page()).toBe('')
+  })
+  afterAll(async () => {
+    await app?.close()
+    await lab?.down()
+  })
+
+  test('builds only what changed, and changes nothing if a build fails or is canceled', async () => {
+    const project = create('notes')
+    expect(await succeed(project.run('up --dry-run'))).toContain('+ image for web  # Will be built on node1')
+    expect(await countImages(1, 'notes')).toBe(0)
+
+    const first = await succeed(project.run('up'))
+    expect(first).toContain('COPY page.txt')
+    expect(first).not.toContain('Warning')
+    expect(await page()).toBe('one')
+    expect(readdirSync(project.folder, { recursive: true }).toSorted()).toEqual([
+      'compose.yaml',
+      'web',
+      'web/Dockerfile',
+      'web/page.txt',
+    ])
+
+    const before = await swarmState('notes')
+    const again = await succeed(project.run('up'))
+    expect(again).toContain('No changes')
+    expect(again).not.toMatch(/Build|Copy/)
+
+    project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN echo no compiler; exit 7\n` })
+    const failed = await project.run('up')
+    expect(failed.code).toBe(1)
+    expect(failed.err).toMatch(
+      /Error: The build of web failed\. Step 4\/4 \(RUN echo no compiler; exit 7\) failed/,
+    )
+
+    project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN sleep 600\n` })
+    const interrupt = new AbortController()
+    const onOutput = (text: string) => void (text.includes('RUN sleep') && interrupt.abort())
+    const canceled = await project.run('up', { interrupt: interrupt.signal, onOutput })
+    expect(canceled).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('Interrupted. Nothing was changed.'),
+    })
+
+    // The image would get the name of files that it does not contain.
+    project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN sleep 2\n` })
+    const edit = (text: string) =>
+      void (text.includes('RUN sleep') && project.write({ 'web/page.txt': 'edited' }))
+    expect((await project.run('up', { onOutput: edit })).err).toContain(
+      'Its files changed after the plan was made',
+    )
+    project.write({ 'web/page.txt': 'one' })
+    expect(await succeed(project.run('up --dry-run'))).toContain('Will be built')
+    expect(await swarmState('notes')).toEqual(before)
+
+    project.write(files)
+    await succeed(project.run('up', { env: { GREETING: 'hello' } }))
+    expect(await page('greeting.txt')).toBe('hello')
+
+    await pushBase('2.0')
+    await succeed(project.run('up --rebuild', { env: { GREETING: 'hello' } }))
+    expect(await page('index.html')).toBe('web 2.0')
+    expect(await succeed(project.run('up', { env: { GREETING: 'hello' } }))).toContain('No changes')
+    await succeed(project.run('rollback notes'))
+    expect(await page('index.html')).toBe('web 1.0')
+  })
+
+  test('runs after a drain and on a new node, and names a node that it cannot reach', async () => {
+    const project = create('moved', [1, 2])
+    expect(await succeed(project.run('up'))).toContain(
+      'moved_web will not run on node3 (its host key is not trusted yet)',
+    )
+    await docker(1, 'node update --availability drain node1')
+    await expect.poll(() => visit()).toEqual({ 2: 'one' })
+
+    const before = await tasks('moved')
+    expect(await succeed(project.run('up', labTerminal(lab)))).not.toMatch(/Build web|will not run/)
+    expect(await tasks('moved')).toBe(before)
+    await docker(1, 'node update --availability drain node2')
+    await expect.poll(() => visit()).toEqual({ 3: 'one' })
+
+    await docker(
+      4,
+      `swarm join --token ${await docker(1, 'swarm join-token -q worker')} ${lab.address('node1')}:2377`,
+    )
+    onTestFinished(async () => void (await docker(4, 'swarm leave'), await docker(1, 'node rm -f node4')))
+    await docker(1, 'node update --availability drain node3')
+    const watching = await connect(true)
+    onTestFinished(async () => void (await watching.close()))
+    await expect.poll(() => visit(), { timeout: 240_000, interval: 1000 }).toEqual({ 4: 'one' })
+  }, 400_000)
+
+  test('keeps the images of five revisions, and refuses a rollback to one that is gone', async () => {
+    const project = create('kept')
+    for (const version of [1, 2, 3, 4, 5, 6]) {
+      project.write({ 'web/page.txt': `version ${version}` })
+      await succeed(project.run('up'))
+    }
+    expect(await Promise.all([1, 2, 3].map((node) => countImages(node, 'kept')))).toEqual([5, 5, 5])
+    const refused = await project.run('rollback kept 1')
+    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('has this build of kept_web') })
+    expect(await page()).toBe('version 6')
+
+    // Only node1 still has the earlier images, and it cannot run the service.
+    for (const node of [2, 3]) await docker(node, 'container prune -f && docker image prune -af')
+    await docker(1, 'node update --availability drain node1')
+    expect(await succeed(project.run('rollback kept 2'))).not.toContain('Build')
+    expect(await page()).toBe('version 2')
+  })
+
+  test('changes nothing if the only node that can run the service does not get the image', async () => {
+    const project = create('stranded')
+    project.write({ 'compose.yaml': compose(', placement: { constraints: [node.hostname == node1] }') })
+    await succeed(project.run('up'))
+    project.write({ 'compose.yaml': compose(', placement: { constraints: [node.hostname == node2] }') })
+    const editKeys = (script: string) => lab.exec('node2', 'sed', '-i', script, '/root/.ssh/authorized_keys')
+    await editKeys('s/^/permitlisten="1" /')
+    onTestFinished(async () => void (await editKeys('s/^permitlisten="1" //')))
+    const { code, err } = await project.run('up')
+    expect(code).toBe(1)
+    expect(err).toContain('The image of stranded_web could not be copied to node2')
+    expect(await visit()).toEqual({ 1: 'one' })
+  })
+
+  test('pushes to a registry only if one is chosen', async () => {
+    const project = create('pushed', [1])
+    await docker(1, 'node update --availability drain node1')
+    expect(await succeed(project.run('up --registry registry.lab:5000'))).not.toContain('Warning')
+    expect(await page()).toBe('one')
+    expect(await succeed(project.run('up'))).toContain('No changes')
+  })
+
+  test('deploys a commit that changes only the build, and keeps edits and pins', async () => {
+    const { handlers } = app.app
+    const { connectionId, context } = app
+    const target = { connectionId, stack: 'followed' }
+    const repository = new TestRepository()
+    onTestFinished(() => repository.remove())
+    const withData = `${compose()}    volumes: [data:/data]\nvolumes: { data: {} }\n`
+    repository.commit('Start', { ...files, 'compose.yaml': withData })
+    const read = await handlers.stacks.readGit({ url: repository.url, ref: '', path: '' }, context)
+    const { source } = await handlers.stacks.adapt({ ...target, source: read, choices: {} }, context)
+    const plan = await handlers.stacks.plan(
+      { ...target, source, prune: false, resolveImage: 'always', unreviewed: true },
+      context,
+    )
+    const deploy = async (action: ActionInput) => {
+      const operation = await app.runToEnd(action)
+      expect(operation.state, formatOperation(operation)).toBe('converged')
+    }
+    await deploy({ kind: 'stack.deploy', stack: 'followed', plan: plan.id })
+    const [node = ''] = Object.keys(await visit())
+    expect((await handlers.stacks.drift(target, context)).services).toEqual([])
+
+    await deploy({
+      kind: 'service.edit',
+      service: 'followed_web',
+      changes: [{ field: 'env', name: 'MODE', to: 'edited' }],
+      stackFile: true,
+    })
+    repository.commit('Describe', { 'README.md': 'Notes' })
+    expect((await handlers.stacks.newCommits(target, context))?.commits).toEqual([])
+    repository.commit('Change the page', { 'web/page.txt': 'two' })
+    expect((await handlers.stacks.newCommits(target, context))?.commits).toMatchObject([
+      { subject: 'Change the page' },
+    ])
+    await deploy({ kind: 'stack.deployNewest', stack: 'followed' })
+    expect(await visit()).toEqual({ [node]: 'two' })
+    const spec = await docker(1, 'service inspect --format "{{json .Spec.TaskTemplate}}" followed_web')
+    expect(spec).toContain('MODE=edited')
+    expect(spec).toContain(`node.hostname == node${node}`)
+
+    // The lock is free during a build, and the rollback is the later request.
+    repository.commit('Build slowly', {
+      'web/Dockerfile': `${DOCKERFILE}RUN until wget -qO- http://${lab.address(`node${node}`)}:8080/page.txt | (read -r page; [ "$page" = one ]); do sleep 1; done\n`,
+    })
+    const slow = await app.run({ kind: 'stack.deployNewest', stack: 'followed' })
+    const first = (await handlers.stacks.revisions(target, context)).at(-1)
+    await deploy({ kind: 'stack.restore', stack: 'followed', revision: first?.id ?? '' })
+    const { error } = await app.until(slow, ({ state }) => state !== 'running')
+    expect(error?.message).toMatch(/deployed revision \d of followed during the build/)
+    expect(await page()).toBe('one')
+  })
+
+  test('points a running Compose project to Convert', async () => {
+    const label = (key: string, value: string) => `--label com.docker.compose.${key}=${value}`
+    await docker(
+      2,
+      `run -d --name legacy ${label('project', 'legacy')} ${label('service', 'web')} ${label('config-hash', '0')} registry.lab:5000/web:1.0`,
+    )
+    onTestFinished(async () => void (await docker(2, 'rm -f legacy')))
+    const project = create('legacy')
+    expect(await project.run('up --yes')).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('legacy is running with Compose on node2'),
+    })
+    await docker(2, 'kill legacy')
+    await succeed(project.run('up --dry-run'))
+  })
+
+  test('builds the uploaded files of a REST request', async () => {
+    const host = await startTestHost(app.app.handlers)
+    onTestFinished(() => host.close())
+    const { 'compose.yaml': text, ...others } = files
+    const body = {
+      name: 'rest',
+      compose: text,
+      files: { ...others, '.env': 'GREETING=hi' },
+      project: true,
+      wait: 200,
+    }
+    const response = await sendRequest(host, 'POST', '/api/swarm/deploy-stack', body)
+    expect(response.text).toContain('"state":"converged"')
+    expect(await page('greeting.txt')).toBe('hi')
+  })
+})

@@ -1,0 +1,185 @@
+// The steps that build a plan's images and copy them to the nodes. They change no service.
+import { randomUUID } from 'node:crypto'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { Step } from '../../../core/actions/steps.ts'
+import { streamOutput } from '../../../core/actions/streamOutput.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { tagImage } from '../../../core/docker/api/images.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { repositoryOf } from '../../../core/images/repoDigests.ts'
+import { formatTimeout } from '../../../core/jobs/timeouts.ts'
+import {
+  buildDockerfile,
+  checkRegistry,
+  copyImage,
+  pushToRegistry,
+  pushToSwarmdeck,
+  readDockerfile,
+  setImageLabel,
+} from '../../images/index.ts'
+import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
+import { hashBuild, withContexts } from './buildContexts.ts'
+import {
+  listBuiltImages,
+  listEligibleNodes,
+  locateImages,
+  readNodeImages,
+  type LocatedImage,
+} from './locateImages.ts'
+import { withPrefix } from './nameBuilds.ts'
+import type { PlannedBuild } from './planBuiltImages.ts'
+
+const BUILD_TIMEOUT_MS = 60 * 60_000
+
+/** Nothing is copied unless every build succeeds. */
+export function createImageSteps({ images, services }: PendingPlan, tools: ActionTools): Step[] {
+  const builds = (images?.builds ?? []).map((build, _, all) => createBuildStep(build, all.length > 1, tools))
+  if (services.every(({ spec }) => parseBuiltImage(imageOf(spec)) === null)) return builds
+  return [...builds, { ...createCopyStep(services, tools), needs: builds.flatMap(({ id }) => id ?? []) }]
+}
+
+function createBuildStep(build: PlannedBuild, isOneOfSeveral: boolean, tools: ActionTools): Step {
+  const { image, node } = build
+  const services = formatList(build.services)
+  const prefix = isOneOfSeveral ? `${build.services[0]}: ` : ''
+  const timeoutError = (): never => {
+    throw new AppError('timeout', `It took longer than ${formatTimeout(BUILD_TIMEOUT_MS)}.`)
+  }
+  return {
+    id: image,
+    title: `Build ${services} on ${node.hostname}`,
+    needs: [],
+    abortsAllOnError: true,
+    async *run(_, stop) {
+      try {
+        const host = await tools.nodeHost(node.id, stop)
+        const isPushed = parseBuiltImage(image) === null
+        const login = isPushed ? await tools.logins(image) : null
+        await checkRegistry(await host.engine(stop), image, login, stop)
+        yield* streamOutput((log) =>
+          runWithTimeout(
+            stop,
+            BUILD_TIMEOUT_MS,
+            (signal) => buildImage(build, host, tools, (line) => log(prefix + line), signal),
+            timeoutError,
+          ),
+        )
+        if (isPushed) yield* pushToRegistry(await host.engine(stop), image, login, stop)
+        return { state: 'done', detail: isPushed ? 'Built and pushed' : 'Built' }
+      } catch (error) {
+        if (stop.aborted) return { state: 'stopped' }
+        throw withPrefix(error, `The build of ${services} failed.`)
+      }
+    },
+  }
+}
+
+/** The image gets its name last, because a plan takes any image with that name for a complete build. */
+async function buildImage(
+  { image, hash, settings, origin, node, pullsBases }: PlannedBuild,
+  host: Host,
+  tools: ActionTools,
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const engine = await host.engine(signal)
+  // This tag also keeps the image in the containerd store after a rebuild has taken its name.
+  const uniqueTag = `${image}-${randomUUID().slice(0, 8)}`
+  await withContexts(origin, signal, async (read) => {
+    const input = await read(settings)
+    const { target, args } = settings
+    const options = {
+      ...input,
+      target,
+      args,
+      image: uniqueTag,
+      secrets: {},
+      node: node.hostname,
+      pull: pullsBases,
+    }
+    const text = await readDockerfile(input.context, input.dockerfile)
+    await buildDockerfile(engine, text, options, tools.buildLogins, log, signal)
+    if ((await hashBuild(settings, await read(settings), signal)) !== hash)
+      throw new AppError('build.failed', 'Its files changed after the plan was made.', {
+        hint: 'Try again. If a program keeps writing to the build context, add those files to .dockerignore.',
+      })
+  })
+  const built = (await listBuiltImages(engine, signal)).find(({ names }) => names.includes(uniqueTag))
+  // The classic image store has a digest only after a push. Without one, the image still runs on this node.
+  if (built?.names.every((name) => !name.startsWith(`${repositoryOf(image)}@`)))
+    await pushToSwarmdeck(
+      host,
+      uniqueTag,
+      new Set(),
+      { registry: await tools.imageRegistry(), log },
+      signal,
+    ).catch((error: unknown) => {
+      if (!(error instanceof AppError && error.code === 'ssh.forwardRefused')) throw error
+    })
+  await tagImage(engine, uniqueTag, signal, { repo: image, about: `image ${image}` })
+}
+
+const createCopyStep = (services: readonly DesiredService[], tools: ActionTools): Step => ({
+  title: 'Copy the images to the nodes',
+  async *run(steps, stop) {
+    try {
+      const nodes = [...(await tools.clusterState(stop)).nodes.values()]
+      const skipped = new Set<string>()
+      for (const located of locateImages(services, nodes, await readNodeImages(nodes, tools, stop))) {
+        const tag = services.find((each) => located.services.includes(each))?.image ?? ''
+        const missing = yield* streamOutput((log) => distribute(located, tag, { tools, steps, log }, stop))
+        for (const each of missing) skipped.add(each)
+      }
+      return { state: 'done', detail: skipped.size === 0 ? '' : `Skipped ${formatList([...skipped])}` }
+    } catch (error) {
+      if (stop.aborted) return { state: 'stopped' }
+      throw error
+    }
+  },
+})
+
+/** Returns the nodes that did not get the image. Throws if that leaves a service without a node. */
+async function distribute(
+  { image, label, services, holders, targets, skipped }: LocatedImage,
+  tag: string,
+  {
+    tools,
+    steps,
+    log,
+  }: { readonly tools: ActionTools; readonly steps: StepTools; readonly log: (line: string) => void },
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const manager = (each: AbortSignal) => steps.engine(each)
+  for (const node of holders)
+    if (!(label in node.labels)) await setImageLabel(manager, node, label, true, signal)
+  const { nodeIds, missing } = await copyImage(
+    { image, from: holders, nodes: targets, label, log },
+    tools,
+    manager,
+    signal,
+  )
+  // With the tag, a later plan recognizes the build even if its build node is gone.
+  for (const id of tag.includes('@') ? [] : nodeIds)
+    await tagImage(await (await tools.nodeHost(id, signal)).engine(signal), image, signal, {
+      repo: tag,
+      about: `image ${image}`,
+    })
+  const ready = [...holders, ...targets.filter(({ id }) => nodeIds.has(id))]
+  const stranded = services.find(
+    (service) =>
+      listEligibleNodes([service], ready).length === 0 && listEligibleNodes([service], targets).length > 0,
+  )
+  if (stranded === undefined) return [...missing, ...skipped]
+  throw new AppError(
+    'image.unresolved',
+    `The image of ${stranded.name} could not be copied to ${formatList(missing)}.`,
+    {
+      hint: 'No other node can run the service. Fix the cause, and deploy again.',
+    },
+  )
+}

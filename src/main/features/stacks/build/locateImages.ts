@@ -1,0 +1,160 @@
+// Finds the nodes that have a stack's built images, and the nodes that need them.
+import { z } from 'zod'
+import { isBuildConstraint, localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
+import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { listImages } from '../../../core/docker/api/images.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { listRepoDigests } from '../../../core/images/repoDigests.ts'
+import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { list } from '../../../core/docker/fieldSchemas.ts'
+import { summarizeError } from '../../images/index.ts'
+import { findEligibleNodes } from '../../services/index.ts'
+
+export interface ServiceSpec {
+  readonly name: string
+  readonly spec: Json
+}
+
+export interface LocatedImage {
+  /** The reference in the services' specs. */
+  readonly requested: string
+  /** The reference to deploy. It has a digest, unless the image cannot leave its node. */
+  readonly image: string
+  /** The node label that says that a node has the image. */
+  readonly label: string
+  readonly services: readonly ServiceSpec[]
+  /** The nodes that have the image. A node that does not respond counts if it has the label. */
+  readonly holders: readonly SwarmNode[]
+  /** The other nodes that could run one of the services, and can receive the image. */
+  readonly targets: readonly SwarmNode[]
+  /** The other nodes that could run one of the services, with the reason why they cannot receive the image. */
+  readonly skipped: readonly string[]
+}
+
+/** The built images on each ready node by node ID, or the reason why the node did not list them. */
+export type NodeImages = ReadonlyMap<string, ImageList | string>
+
+interface ImageList {
+  readonly images: readonly Image[]
+  readonly canTunnel: boolean
+}
+
+const TIMEOUT_MS = 15_000
+const CONCURRENCY = 8
+const CONSTRAINTS = ['TaskTemplate', 'Placement', 'Constraints'] as const
+
+const imageSchema = z
+  .object({ Id: z.string(), Created: z.number(), RepoTags: list(z.string()), RepoDigests: list(z.string()) })
+  .transform(({ Id: id, Created: created, RepoTags: tags, RepoDigests: digests }) => ({
+    created,
+    names: [...tags, ...listRepoDigests({ id, tags, digests })],
+  }))
+type Image = z.infer<typeof imageSchema>
+
+export async function listBuiltImages(engine: Engine, signal: AbortSignal): Promise<Image[]> {
+  const filters = { reference: [localImageName('*_build')] }
+  return z.array(imageSchema).parse(await listImages(engine, signal, { filters, noTimeout: true }))
+}
+
+export async function readNodeImages(
+  nodes: readonly SwarmNode[],
+  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<NodeImages> {
+  const ready = nodes.filter(({ state }) => state === 'ready')
+  const found = new Map<string, ImageList | string>(ready.map(({ id }) => [id, 'it did not respond']))
+  const deadline = withTimeout(signal, TIMEOUT_MS)
+  const reads = forEachConcurrent(ready, CONCURRENCY, async ({ id }) => {
+    try {
+      const host = await nodeHost(id, deadline)
+      const images = await listBuiltImages(await host.engine(deadline), deadline)
+      found.set(id, { images, canTunnel: host.listen !== undefined })
+    } catch (error) {
+      if (!deadline.aborted) found.set(id, summarizeError(error))
+    }
+  })
+  await waitAtMost(reads, TIMEOUT_MS, signal)
+  signal.throwIfAborted()
+  return found
+}
+
+/** @param deployed the references with which running services use each tag, in case no node that responds has it */
+export function locateImages(
+  services: readonly ServiceSpec[],
+  nodes: readonly SwarmNode[],
+  found: NodeImages,
+  deployed: ReadonlyMap<string, string> = new Map(),
+): LocatedImage[] {
+  const all = [...found.values()].flatMap((each) => (typeof each === 'string' ? [] : each.images))
+  return [...Map.groupBy(services, ({ spec }) => imageOf(spec))].flatMap(([requested, users]) => {
+    const built = parseBuiltImage(requested)
+    if (built === null) return []
+    const pin = (): string | undefined => {
+      // A rebuild with fresh base images gives the tag to a newer image.
+      const [newest] = all
+        .filter(({ names }) => names.includes(requested))
+        .toSorted((a, b) => b.created - a.created)
+      const current = deployed.get(requested)
+      if (newest === undefined || (current !== undefined && newest.names.includes(current))) return current
+      return newest.names.find((name) => name.startsWith(`${built.repository}@`))
+    }
+    const image = built.hasDigest ? requested.replace(/:\w+@/, '@') : (pin() ?? requested)
+    const { label, hasDigest } = parseBuiltImage(image) ?? built
+    const holders = nodes.filter(({ id, labels }) => {
+      const node = found.get(id)
+      if (node === undefined) return false
+      return typeof node === 'string'
+        ? label in labels
+        : node.images.some(({ names }) => names.includes(image))
+    })
+    const findObstacle = ({ id, os, architecture }: SwarmNode): string | null => {
+      const node = found.get(id) ?? 'it is down'
+      if (typeof node === 'string') return node
+      if (holders[0] !== undefined && (holders[0].os !== os || holders[0].architecture !== architecture))
+        return `it runs ${os}/${architecture}`
+      return node.canTunnel && hasDigest ? null : 'copying an image needs SSH port forwarding'
+    }
+    const others = listEligibleNodes(users, nodes).filter((node) => !holders.includes(node))
+    return {
+      requested,
+      image,
+      label,
+      services: users,
+      holders,
+      targets: others.filter((node) => findObstacle(node) === null),
+      skipped: others.flatMap((node) =>
+        findObstacle(node) === null ? [] : `${node.hostname} (${findObstacle(node)})`,
+      ),
+    }
+  })
+}
+
+/** Returns the nodes that could run one of the services if they had its image. */
+export function listEligibleNodes(
+  services: readonly ServiceSpec[],
+  nodes: readonly SwarmNode[],
+): SwarmNode[] {
+  const eligible = new Set(
+    services.flatMap(({ name, spec }) =>
+      findEligibleNodes(name, withPath(spec, CONSTRAINTS, ownConstraints(spec)), nodes),
+    ),
+  )
+  return nodes.filter((node) => eligible.has(node))
+}
+
+/** Keeps the service's tasks on the nodes that have `image`, if that is a built image. */
+export function withBuildConstraint(spec: Json, image: string): Json {
+  const built = parseBuiltImage(image)
+  return built === null
+    ? spec
+    : withPath(spec, CONSTRAINTS, [...ownConstraints(spec), `node.labels.${built.label}==1`])
+}
+
+const ownConstraints = (spec: Json): string[] =>
+  listOf(getPath(spec, ...CONSTRAINTS))
+    .map(textOf)
+    .filter((each) => !isBuildConstraint(each))

@@ -1,0 +1,130 @@
+import { chmodSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { createProjectFolder, type Files } from '../../../../testing/stacks/projectFolder.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import { readRepository } from '../files/readRepository.ts'
+import { readStackFolder } from '../files/readStackFolder.ts'
+import { translateProject } from '../files/translateProject.ts'
+import { nameBuilds, withoutBuildNames } from './nameBuilds.ts'
+
+const { signal } = new AbortController()
+const git = { env: process.env, fetch, gitLogin: () => null }
+const files = {
+  'compose.yaml': 'services: { web: { build: ./web } }',
+  'web/Dockerfile': 'FROM scratch',
+  'web/a.txt': 'a',
+}
+
+const translate = (source: StackSource) =>
+  translateProject(source, { stack: 'Shop.1', choices: {}, env: source.env, shares: [], isLocal: false })
+    .source
+const name = (source: StackSource, mayReadFolder = true) =>
+  nameBuilds(translate(source), { stack: 'Shop.1', git, mayReadFolder }, signal)
+const nameFolder = async (folder: string, env = {}) =>
+  name({ ...(await readStackFolder(folder, signal)), env })
+const imageOf = async (changes: Files, env = {}) =>
+  (await nameFolder(createProjectFolder('shop', { ...files, ...changes }).folder, env)).builds[0]?.image
+const upload = (uploaded: Files): StackSource => ({
+  files: Object.entries(uploaded).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+  compose: ['compose.yaml'],
+  env: {},
+  profiles: [],
+})
+const withBuild = (build: string) => ({ 'compose.yaml': `services: { web: { build: ${build} } }` })
+
+test('writes the name into the files, where a later plan leaves it', async () => {
+  const { source, builds } = await name(upload(files))
+  expect(builds[0]?.image).toMatch(/^127\.0\.0\.1:47271\/shop-1_build:[0-9a-f]{12}$/)
+  expect(loadStack(source).check.services[0]?.image).toBe(builds[0]?.image)
+  expect(await nameBuilds(source, { stack: 'other', git }, signal)).toEqual({ source, builds: [] })
+  expect(withoutBuildNames(source)).toEqual(translate(upload(files)))
+})
+
+test.each<[string, Files]>([
+  ['content', { 'web/a.txt': 'b' }],
+  ['a new file', { 'web/b.txt': '' }],
+  ['the Dockerfile', { 'web/Dockerfile': 'FROM scratch\nUSER 1' }],
+  ['the target', withBuild('{ context: web, target: final }')],
+  ['an argument', withBuild('{ context: web, args: [A=1] }')],
+  ['an inline Dockerfile', withBuild('{ context: web, dockerfile_inline: FROM scratch }')],
+])('the name changes with %s', async (_, changes) => {
+  expect(await imageOf(changes)).not.toBe(await imageOf({}))
+})
+
+test('the name changes with a variable of an argument, and with a Dockerfile outside the context', async () => {
+  const args = withBuild('{ context: web, args: [TOKEN] }')
+  expect(await imageOf(args, { TOKEN: 'a' })).not.toBe(await imageOf(args, { TOKEN: 'b' }))
+  const outside = withBuild('{ context: web, dockerfile: ../Dockerfile }')
+  expect(await imageOf({ ...outside, Dockerfile: 'FROM a' })).not.toBe(
+    await imageOf({ ...outside, Dockerfile: 'FROM b' }),
+  )
+})
+
+test('the name ignores other folders, ignored files and .git', async () => {
+  const ignore = { 'web/.dockerignore': '*.log' }
+  const others = { 'README.md': 'x', 'web/debug.log': 'x', 'web/.git/index': 'x' }
+  expect(await imageOf({ ...ignore, ...others })).toBe(await imageOf(ignore))
+})
+
+test('the name follows the executable bit, but not the umask', { tags: 'posix' }, async () => {
+  const { folder } = createProjectFolder('shop', files)
+  const withMode = async (mode: number) => {
+    chmodSync(join(folder, 'web/a.txt'), mode)
+    return (await nameFolder(folder)).builds[0]?.image
+  }
+  expect(await withMode(0o664)).toBe(await withMode(0o644))
+  expect(await withMode(0o755)).not.toBe(await withMode(0o644))
+})
+
+test('services with the same inputs share a build', async () => {
+  const text =
+    'services: { web: { build: ./web }, jobs: { build: web/ }, api: { build: { context: web, target: api } } }'
+  const { builds } = await name(upload({ ...files, 'compose.yaml': text }))
+  expect(builds.map(({ services }) => services)).toEqual([['web', 'jobs'], ['api']])
+})
+
+test.each([
+  ['./api', 'web cannot be built. The build context ./api was not found.'],
+  ['{ context: web, dockerfile: Other }', 'web cannot be built. The build context has no file named Other.'],
+  ['{ context: web, dockerfile: ../Other }', 'web cannot be built. The Dockerfile ../Other was not found.'],
+])('names the service whose files are missing: %s', async (build, message) => {
+  await expect(imageOf(withBuild(build))).rejects.toThrow(message)
+  await expect(name(upload({ ...files, ...withBuild(build) }))).rejects.toThrow(message)
+})
+
+test('reads a folder on this computer only for an admin', async () => {
+  const source = await readStackFolder(createProjectFolder('shop', files).folder, signal)
+  await expect(name(source, false)).rejects.toMatchObject({ code: 'access.denied' })
+  expect((await name(upload(files), false)).builds).toHaveLength(1)
+})
+
+test(
+  'a commit can build from anywhere in its repository, but not from outside',
+  { tags: 'posix' },
+  async () => {
+    const outside = join(createProjectFolder('private', files).folder, 'web')
+    const repository = new TestRepository()
+    onTestFinished(() => repository.remove())
+    const nameCommit = async (build: string) => {
+      repository.commit('Build', {
+        ...files,
+        link: { link: outside },
+        'deploy/compose.yaml': withBuild(build)['compose.yaml'],
+      })
+      return name(
+        (await readRepository({ url: repository.url, ref: '', path: 'deploy' }, git, signal)).source,
+      )
+    }
+    expect((await nameCommit('../web')).builds).toHaveLength(1)
+    for (const build of [
+      outside,
+      '../link',
+      '../..',
+      `{ context: ../web, dockerfile: ${outside}/Dockerfile }`,
+    ])
+      await expect(nameCommit(build)).rejects.toThrow('is outside the repository')
+  },
+)

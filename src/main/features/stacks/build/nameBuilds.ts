@@ -1,0 +1,145 @@
+// Names each image of a translated project after its build's inputs, so that unchanged inputs need no build.
+import { isMap, isScalar } from 'yaml'
+import { buildRepositoryOf } from '../../../../shared/apps/localImages.ts'
+import {
+  readProjectRecord,
+  REGISTRY_CHOICE,
+  UNBUILT_IMAGE,
+} from '../../../../shared/compose/projectRecord.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { keyOf, mapIn, textIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
+import { imageName } from '../../images/index.ts'
+import { hashBuild, withContexts, type ContextOrigin } from './buildContexts.ts'
+
+/** One image, which all services with the same inputs share. */
+export interface ImageBuild {
+  /** `NAME:HASH` */
+  readonly image: string
+  readonly hash: string
+  /** The services' keys. */
+  readonly services: readonly string[]
+  readonly settings: ResolvedBuild
+  readonly origin: ContextOrigin
+}
+
+interface NamingOptions {
+  readonly stack: string
+  readonly git: GitDeps
+  /** True only for an admin, because a folder on this computer could hold Swarmdeck's own keys. */
+  readonly mayReadFolder?: boolean | undefined
+}
+
+const MAX_CACHED_COMMITS = 200
+/** A commit never changes, so repeated plans need not clone it again. */
+const hashesByCommit = new Map<string, readonly string[]>()
+
+/** Files whose images already have a name are returned unchanged, so an edit or a rollback builds nothing. */
+export async function nameBuilds(
+  source: StackSource,
+  { stack, git, mayReadFolder = false }: NamingOptions,
+  signal: AbortSignal,
+): Promise<{ readonly source: StackSource; readonly builds: readonly ImageBuild[] }> {
+  const record = readProjectRecord(source)
+  const unbuilt = record === null ? [] : listImages(source).filter(({ image }) => image === UNBUILT_IMAGE)
+  if (record === null || unbuilt.length === 0) return { source, builds: [] }
+  if (record.origin === 'folder' && !mayReadFolder)
+    throw new AppError(
+      'access.denied',
+      'Only an admin of all clusters can build from a folder on this computer.',
+      {
+        details: { role: 'admin' },
+      },
+    )
+  const origin = { source, kind: record.origin, git }
+  const settings = [...resolveBuilds(source)].filter(([service]) =>
+    unbuilt.some((each) => each.service === service),
+  )
+  const hashes = await hashBuilds(settings, origin, signal)
+  const registry = record.choices[REGISTRY_CHOICE]?.text?.trim().replace(/\/$/, '') ?? ''
+  const builds = new Map<string, ImageBuild>()
+  for (const [index, [service, build]] of settings.entries()) {
+    const hash = hashes[index] ?? ''
+    const image = `${imageName(buildRepositoryOf(stack), registry)}:${hash}`
+    const services = [...(builds.get(hash)?.services ?? []), service]
+    builds.set(hash, { image, hash, services, settings: build, origin })
+  }
+  const all = [...builds.values()]
+  const findImage = (service: string) => all.find(({ services }) => services.includes(service))?.image
+  return {
+    source: setImages(source, (service, image) => (image === UNBUILT_IMAGE ? findImage(service) : undefined)),
+    builds: all,
+  }
+}
+
+async function hashBuilds(
+  builds: ReadonlyArray<readonly [service: string, settings: ResolvedBuild]>,
+  origin: ContextOrigin,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { url, path, commit } = (origin.kind === 'git' && origin.source.git) || {}
+  const key = stableStringify([url, path, commit, builds])
+  const hashes =
+    hashesByCommit.get(key) ??
+    (await withContexts(origin, signal, async (read) => {
+      const bySettings = new Map<string, string>()
+      for (const [service, build] of builds) {
+        if (bySettings.has(stableStringify(build))) continue
+        const input = await read(build).catch((error: unknown) => {
+          throw withPrefix(error, `${service} cannot be built.`)
+        })
+        bySettings.set(stableStringify(build), await hashBuild(build, input, signal))
+      }
+      return builds.map(([, build]) => bySettings.get(stableStringify(build)) ?? '')
+    }))
+  if (commit !== undefined) hashesByCommit.set(key, hashes)
+  for (const old of [...hashesByCommit.keys()].slice(0, -MAX_CACHED_COMMITS)) hashesByCommit.delete(old)
+  return hashes
+}
+
+export const withPrefix = (error: unknown, sentence: string): unknown =>
+  error instanceof AppError
+    ? AppError.fromData({ ...error.toData(), message: `${sentence} ${error.message}` })
+    : error
+
+/** Reverts `nameBuilds`, so that a merge does not take the names for edits. */
+export function withoutBuildNames(source: StackSource): StackSource {
+  const builds = readProjectRecord(source)?.builds ?? {}
+  return setImages(source, (service, image) =>
+    Object.hasOwn(builds, service) && /_build:[0-9a-f]{12}$/.test(image) ? UNBUILT_IMAGE : undefined,
+  )
+}
+
+const listImages = (source: StackSource) =>
+  source.files
+    .filter(({ path }) => source.compose.includes(path))
+    .flatMap(({ path, text }) => listServices(new YamlFile(path, text)))
+
+const listServices = (file: YamlFile) =>
+  (mapIn(file.root, 'services')?.items ?? []).flatMap(({ key, value }) =>
+    isMap(value) ? { service: keyOf(key), image: textIn(value, 'image') ?? '', node: value } : [],
+  )
+
+/** @param replace returns undefined to keep the image */
+function setImages(
+  source: StackSource,
+  replace: (service: string, image: string) => string | undefined,
+): StackSource {
+  const files = source.files.map((file) => {
+    if (!source.compose.includes(file.path)) return file
+    const yaml = new YamlFile(file.path, file.text)
+    let isChanged = false
+    for (const { service, image, node } of listServices(yaml)) {
+      const [next, scalar] = [replace(service, image), valueOf(node, 'image')]
+      if (next === undefined || !isScalar(scalar)) continue
+      scalar.value = next
+      isChanged = true
+    }
+    return isChanged ? { ...file, text: yaml.text() } : file
+  })
+  return { ...source, files }
+}

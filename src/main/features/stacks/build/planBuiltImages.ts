@@ -1,0 +1,153 @@
+// Plans which of a stack's images must be built, and which must be copied to more nodes.
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { getPath, textOf, type Json } from '../../../../shared/util/json.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { chooseBuildNode } from '../../images/index.ts'
+import type { PlanDeps, PlanOptions } from '../plan/createDeployPlan.ts'
+import { lookUpImages } from '../plan/lookUpImages.ts'
+import {
+  listEligibleNodes,
+  locateImages,
+  readNodeImages,
+  withBuildConstraint,
+  type LocatedImage,
+  type NodeImages,
+  type ServiceSpec,
+} from './locateImages.ts'
+import type { ImageBuild } from './nameBuilds.ts'
+
+export interface PlannedBuild extends ImageBuild {
+  readonly node: SwarmNode
+  readonly pullsBases: boolean
+}
+
+export interface ImageWork {
+  readonly builds: readonly PlannedBuild[]
+  /** True if a node lacks an image or its label. */
+  readonly needsCopies: boolean
+}
+
+interface BuiltImagesPlan extends ImageWork {
+  /** The services with their built images' constraints. */
+  readonly requests: StackRequests
+  /** The cluster as it will be once the images are copied. */
+  readonly state: ClusterState
+  readonly findings: readonly PlanFinding[]
+}
+
+/** Adds each built image to `deps.imageCache`, so that nothing looks for it in a registry. */
+export async function planBuiltImages(
+  requests: StackRequests,
+  { builds = [], rebuild = false }: Pick<PlanOptions, 'builds' | 'rebuild'>,
+  deps: PlanDeps,
+  signal: AbortSignal,
+): Promise<BuiltImagesPlan> {
+  const { engine, state, live, logins, imageCache } = deps
+  const { services } = requests
+  if (builds.length === 0 && services.every(({ spec }) => parseBuiltImage(imageOf(spec)) === null))
+    return { requests, state, builds: [], needsCopies: false, findings: [] }
+
+  const nodes = [...state.nodes.values()]
+  const found = await readNodeImages(nodes, deps, signal)
+  const deployed = new Map(
+    live.services
+      .filter(({ spec }) => parseBuiltImage(imageOf(spec)) !== null)
+      .map(({ spec }) => [textOf(getPath(spec, 'Labels', STACK_IMAGE_LABEL)), imageOf(spec)]),
+  )
+  const located = locateImages(services, nodes, found, deployed)
+  const pushed = builds.flatMap(({ image }) => (parseBuiltImage(image) === null ? image : []))
+  const lookups = await lookUpImages(engine, pushed, logins, signal, imageCache)
+  const isMissing = (image: string): boolean =>
+    lookups.get(image)?.failure !== undefined ||
+    located.some(({ requested, holders }) => requested === image && holders.length === 0)
+  const planned = builds
+    .filter(({ image }) => rebuild || isMissing(image))
+    .map((build) => {
+      const users = services.filter(({ key }) => build.services.includes(key))
+      return { ...build, node: chooseNode(users, state, found), pullsBases: rebuild }
+    })
+
+  const existing = located.filter(({ requested }) => !planned.some(({ image }) => image === requested))
+  for (const { requested, image } of [
+    ...planned.map(({ image }) => ({ requested: image, image })),
+    ...existing,
+  ])
+    imageCache.set(requested, { image, platforms: null, warning: null, login: null })
+  const constrain = (spec: Json): Json =>
+    withBuildConstraint(
+      spec,
+      existing.find(({ requested, holders }) => requested === imageOf(spec) && holders.length > 0)?.image ??
+        '',
+    )
+  return {
+    requests: { ...requests, services: services.map((each) => ({ ...each, spec: constrain(each.spec) })) },
+    state: { ...state, nodes: new Map(nodes.map((node) => [node.id, withFutureLabels(node, existing)])) },
+    builds: planned,
+    needsCopies: existing.some(
+      ({ label, holders, targets }) => targets.length > 0 || holders.some(({ labels }) => !(label in labels)),
+    ),
+    findings: existing.flatMap(findProblems),
+  }
+}
+
+/** Prefers a node that can run the services, so that the image has their platform. */
+function chooseNode(
+  services: readonly ServiceSpec[],
+  { nodes, info }: ClusterState,
+  found: NodeImages,
+): SwarmNode {
+  const reachable = [...nodes.values()].filter(({ id }) => typeof found.get(id) === 'object')
+  if (reachable.length === 0)
+    throw new AppError('engine.conflict', 'Swarmdeck cannot reach a node that could build the images.', {
+      hint: 'Check the connections to the nodes.',
+    })
+  const eligible = listEligibleNodes(services, reachable)
+  // Without metrics, the choice is the same each time, so a build finds the cache of the last one.
+  const criteria = {
+    buildOn: eligible.length > 0 ? '' : (reachable[0]?.id ?? ''),
+    builtOn: '',
+    connected: info?.nodeId,
+    metrics: [],
+  }
+  return chooseBuildNode(eligible.length > 0 ? eligible : reachable, criteria).node
+}
+
+function withFutureLabels(node: SwarmNode, images: readonly LocatedImage[]): SwarmNode {
+  const added = images.filter(({ holders, targets }) => holders.includes(node) || targets.includes(node))
+  return {
+    ...node,
+    labels: { ...node.labels, ...Object.fromEntries(added.map(({ label }) => [label, '1'])) },
+  }
+}
+
+function findProblems({ services, holders, skipped }: LocatedImage): PlanFinding[] {
+  const names = formatList(services.map(({ name }) => name))
+  const subject = { item: services[0]?.name ?? null, place: null }
+  if (holders.length === 0)
+    return [
+      {
+        ...subject,
+        severity: 'error',
+        code: 'plan.buildMissing',
+        message: `No node that Swarmdeck can reach has this build of ${names}.`,
+        hint: 'Deploy the project from its folder or repository, at the version that you need. That builds the image again.',
+      },
+    ]
+  if (skipped.length === 0) return []
+  return [
+    {
+      ...subject,
+      severity: 'warning',
+      code: 'plan.buildNotCopied',
+      message: `${names} will not run on ${formatList(skipped)}.`,
+      hint: 'A node gets the image only if it has the same platform, and Swarmdeck can connect to it over SSH.',
+    },
+  ]
+}

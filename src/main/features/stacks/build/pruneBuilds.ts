@@ -1,0 +1,46 @@
+// Removes the built images that a stack no longer needs from the nodes.
+import { buildRepositoryOf, localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { pruneLocalImages } from '../../images/index.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
+
+const KEPT_REVISIONS = 5
+const TIMEOUT_MS = 20_000
+
+/** Prunes after a successful deploy, before its last update, so that it still holds the stack's lock. */
+export async function* withPrunedBuilds(
+  updates: AsyncIterable<StepStatus>,
+  { plan: { stack }, services, swarmId }: PendingPlan,
+  tools: StackActionTools,
+  steps: StepTools,
+  stop: AbortSignal,
+): AsyncGenerator<StepStatus> {
+  const prune = async (signal: AbortSignal): Promise<void> => {
+    const engine = await steps.engine(signal)
+    const revisions = tools.stacks.revisions.listAll(swarmId, stack).slice(0, KEPT_REVISIONS)
+    // Services of other stacks count too, because a duplicate shares its images with the original.
+    const live = await readLiveSwarm(engine, signal, { configs: [] })
+    const images = new Set([
+      ...revisions.flatMap(({ document }) => Object.values(document.images)),
+      ...live.services.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
+    ])
+    const name = buildRepositoryOf(stack)
+    const labels = new Set([...images].flatMap((image) => parseBuiltImage(image)?.label ?? []))
+    const retained = { images, labels, names: new Set([localImageName(name)]) }
+    await pruneLocalImages(engine, tools, { name, retained }, signal)
+  }
+  const hasNewBuild = services.some(
+    ({ spec, live }) =>
+      parseBuiltImage(imageOf(spec)) !== null && imageOf(spec) !== imageOf(live?.spec ?? {}),
+  )
+  for await (const update of updates) {
+    // An image that cannot be removed now is removed after a later deploy.
+    if (hasNewBuild && update.state === 'converged')
+      await prune(withTimeout(stop, TIMEOUT_MS)).catch(() => {})
+    yield update
+  }
+}

@@ -1,0 +1,123 @@
+// Merges new commits and new choices into a project's translated files.
+import { expect, onTestFinished, test } from 'vitest'
+import type { Role } from '../../../../shared/access/access.ts'
+import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
+import { UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
+import { contract } from '../../../../shared/contract/index.ts'
+import { localClient } from '../../../../shared/rpc/localClient.ts'
+import { testApp } from '../../../../testing/appFixture.ts'
+import { createProjectFolder } from '../../../../testing/stacks/projectFolder.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import { nameBuilds } from '../build/nameBuilds.ts'
+import { fetchNewestFiles } from './fetchNewestFiles.ts'
+import { readRepository, type GitSource } from './readRepository.ts'
+import { translateProject } from './translateProject.ts'
+
+const { signal } = new AbortController()
+const git = { env: process.env, fetch, gitLogin: () => null }
+const project = (web: string, more = '  db: { image: postgres, volumes: [data:/data] }\n') =>
+  `volumes: { data: {} }\nservices:\n  web:\n    ${web}\n${more}`
+
+/** Deploys the first commit with a pin for each service, and returns the merge with the second. */
+async function merge(second: string, { isSquashed = false } = {}) {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const location = { url: repository.url, ref: '', path: '' }
+  const translate = (committed: GitSource) =>
+    translateProject(committed, { stack: 'shop', choices: {}, env: {}, shares: [], isLocal: false })
+      .source as GitSource
+  repository.commit('Start', { 'compose.yaml': project('build: .'), Dockerfile: 'FROM scratch' })
+  const { source } = await nameBuilds(
+    translate((await readRepository(location, git, signal)).source),
+    { stack: 'shop', git },
+    signal,
+  )
+  const pins = new Map(['web', 'db'].map((service) => [service, 'node.hostname == node2']))
+  const deployed = addConstraints(source, pins) as GitSource
+  repository.commit('Change', { 'compose.yaml': second })
+  if (isSquashed) repository.squash('Squash')
+  const options = { stack: 'shop', variables: {}, git, signal, translate, mayDiffer: async () => false }
+  const merged = await fetchNewestFiles(deployed, location, options)
+  const services = loadStack(merged.source).file?.services ?? []
+  return [
+    ...merged.conflicts,
+    ...services.map(({ name, image, deploy }) =>
+      [name, image, ...(deploy?.placement?.constraints ?? [])].join(', '),
+    ),
+  ]
+}
+
+test.each([false, true])(
+  'a built image’s name and a pin cause no conflict (after a force push: %s)',
+  async (isSquashed) => {
+    expect(await merge(project('image: nginx', ''), { isSquashed })).toEqual([
+      'web, nginx, node.hostname == node2',
+    ])
+  },
+)
+
+test('a service is built again, and a committed pin replaces the generated one', async () => {
+  const pinned = 'build: .\n    deploy: { placement: { constraints: [node.hostname == node3] } }'
+  expect((await merge(project(pinned))).toSorted()).toEqual([
+    'db, postgres, node.hostname == node2',
+    `web, ${UNBUILT_IMAGE}, node.hostname == node3`,
+  ])
+})
+
+test('a new choice keeps the edits to the translated files', async () => {
+  const app = await testApp()
+  onTestFinished(async () => void (await app.close()))
+  const client = localClient(contract, app.handlers, app.context.caller)
+  const { id: connectionId } = await client.connections.add({
+    name: 'demo',
+    endpoint: { kind: 'demo', nodes: 1, services: 1 },
+  })
+  const text = project('image: nginx:1', '  vpn: { image: vpn, privileged: true }\n')
+  const request = {
+    connectionId,
+    stack: 'shop',
+    source: { files: [{ path: 'compose.yaml', text }], compose: ['compose.yaml'] },
+  }
+  const { source } = await client.stacks.adapt(request)
+  const edited = {
+    ...source,
+    files: source.files.map((file) => ({ ...file, text: file.text.replace('nginx:1', 'nginx:2') })),
+  }
+  const chosen = await client.stacks.adapt({
+    ...request,
+    edited,
+    choices: { 'services.vpn': { way: 'omit' } },
+  })
+  expect(loadStack(chosen.source).check.services).toMatchObject([{ name: 'web', image: 'nginx:2' }])
+})
+
+test('an operator cannot build from a folder on this computer', async () => {
+  const app = await testApp()
+  onTestFinished(async () => void (await app.close()))
+  const client = localClient(contract, app.handlers, app.context.caller)
+  const { id: connectionId } = await client.connections.add({
+    name: 'demo',
+    endpoint: { kind: 'demo', nodes: 1, services: 1 },
+  })
+  const { folder: path } = createProjectFolder('shop', {
+    'compose.yaml': project('build: .'),
+    Dockerfile: 'FROM scratch',
+  })
+  const target = { connectionId, stack: 'shop' }
+  const { source } = await client.stacks.adapt({
+    ...target,
+    source: await client.stacks.readFolder({ path }),
+  })
+  const planAs = (role: Role, clusters: ReadonlySet<string> | null = null) => {
+    const access = { id: 'token', role, clusters, stacks: null, find: () => ({}), checkSource: () => {} }
+    const caller = { ...app.context.caller, access }
+    return app.handlers.stacks.plan(
+      { ...target, source, prune: false, resolveImage: 'always' },
+      { signal, caller },
+    )
+  }
+  await expect(planAs('operator')).rejects.toMatchObject({ code: 'access.denied' })
+  await expect(planAs('admin', new Set([connectionId]))).rejects.toMatchObject({ code: 'access.denied' })
+  expect((await planAs('admin')).builds).toMatchObject([{ services: ['web'] }])
+})

@@ -1,0 +1,112 @@
+// Translates a Compose project into stack files, and translates its later versions with the same choices.
+import { isScalar, type YAMLMap } from 'yaml'
+import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
+import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
+import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { dropKey, mapIn, seqIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { adaptStack, type AdaptResult } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
+import { withoutBuildNames } from '../build/nameBuilds.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import type { StackTools } from '../stackTools.ts'
+import { digestComposeFiles, type GitSource } from './readRepository.ts'
+import { parseComposeRoot } from './referencedFiles.ts'
+
+interface TranslateOptions {
+  readonly stack: string
+  readonly choices: AdaptChoices
+  /** All variables, including those that the source inherits. */
+  readonly env: StackSource['env']
+  readonly shares: readonly ShareProfile[]
+  readonly isLocal: boolean
+  readonly project?: RunningProject | undefined
+}
+
+export function translateProject(
+  source: StackSource,
+  { stack, choices, env, shares, isLocal, project }: TranslateOptions,
+): AdaptResult {
+  const origin = project ? 'conversion' : source.git ? 'git' : source.origin ? 'folder' : 'files'
+  const result = adaptStack(source, stack, choices, env, shares, { project, asProject: { origin, isLocal } })
+  if (source.git === undefined) return result
+  // Otherwise, the translation would count as an edit once the commit no longer exists.
+  const git = { ...source.git, composeDigest: digestComposeFiles(result.source) }
+  return { ...result, source: { ...result.source, git } }
+}
+
+export type Translate = (committed: GitSource) => GitSource
+
+/** Returns null if the revision is an ordinary stack. */
+export function createTranslator(
+  { revision, document: { source } }: StoredRevision,
+  { variables, shares }: Pick<StackTools, 'variables' | 'shares'>,
+): Translate | null {
+  const record = readProjectRecord(source)
+  if (record === null) return null
+  const env = { ...variables.getKnown(revision.id) }
+  const options = {
+    stack: revision.stack,
+    choices: record.choices,
+    env,
+    shares: shares.list(),
+    isLocal: record.local,
+  }
+  return (committed) => {
+    const translated = translateProject({ ...committed, profiles: source.profiles }, options).source
+    return { ...translated, git: translated.git ?? committed.git }
+  }
+}
+
+const PIN_PATTERN = /^node\.(hostname|id)\s*==/
+
+/** Maps each service to the constraint that pins it to a node. */
+function listPins(source: StackSource): Map<string, string> {
+  return new Map(
+    listServices(source).flatMap(([key, service]) =>
+      listOf(getPath(service, 'deploy', 'placement', 'constraints'))
+        .map(textOf)
+        .flatMap((each) => (PIN_PATTERN.test(each) ? [[key, each] as const] : [])),
+    ),
+  )
+}
+
+const listServices = ({ files, compose }: StackSource) =>
+  files
+    .filter(({ path }) => compose.includes(path))
+    .flatMap(({ text }) => Object.entries(recordOf(parseComposeRoot(text)['services'])))
+
+/**
+ * Removes the image names and pins that plans added to a project's files, so that they cannot cause a merge conflict.
+ * `restore` adds the pins to the merged files, unless a service is gone or has its own pin by then.
+ */
+export function setAsideGenerated(deployed: StackSource, translated: StackSource) {
+  const own = listPins(translated)
+  const pins = [...listPins(deployed)].filter(([service]) => !own.has(service))
+  const unnamed = withoutBuildNames(deployed)
+  const files = unnamed.files.map((file) => {
+    if (!deployed.compose.includes(file.path) || pins.length === 0) return file
+    const yaml = new YamlFile(file.path, file.text)
+    for (const [service, pin] of pins) removeConstraint(mapIn(yaml.root, 'services', service), pin)
+    return { ...file, text: yaml.text() }
+  })
+  const restore = (merged: StackSource): StackSource => {
+    const [services, pinned] = [new Map(listServices(merged)), listPins(merged)]
+    const kept = pins.filter(([service]) => services.has(service) && !pinned.has(service))
+    // If the files cannot be edited, the plan reports the missing pin.
+    return addConstraints(merged, new Map(kept)) ?? merged
+  }
+  return { source: { ...unnamed, files }, restore }
+}
+
+function removeConstraint(service: YAMLMap | null, constraint: string): void {
+  const [deploy, placement] = [mapIn(service, 'deploy'), mapIn(service, 'deploy', 'placement')]
+  const constraints = placement && seqIn(placement, 'constraints')
+  if (!service || !deploy || !placement || !constraints) return
+  constraints.items = constraints.items.filter((item) => !isScalar(item) || item.value !== constraint)
+  if (constraints.items.length === 0) dropKey(placement, 'constraints')
+  if (placement.items.length === 0) dropKey(deploy, 'placement')
+  if (deploy.items.length === 0) dropKey(service, 'deploy')
+}

@@ -1,0 +1,77 @@
+// A Compose project in a temporary folder, and the commands that a user runs in it.
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { onTestFinished } from 'vitest'
+import { parseCommand } from '../../cli/arguments.ts'
+import { runCommand } from '../../cli/stack/runCommand.ts'
+import { createPrinter, type Terminal } from '../../cli/stack/terminal.ts'
+
+export type Files = Readonly<Record<string, string>>
+
+export function writeFiles(folder: string, files: Files): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true })
+    writeFileSync(join(folder, path), text)
+  }
+}
+
+/** The folder is removed when the test ends. */
+export function createProjectFolder(name: string, files: Files, defaults: Partial<Terminal> = {}) {
+  const parent = realpathSync(mkdtempSync(join(tmpdir(), 'swarmdeck-project-')))
+  onTestFinished(() => rmSync(parent, { recursive: true, force: true }))
+  const folder = join(parent, name)
+  writeFiles(folder, files)
+  return {
+    folder,
+    write: (changed: Files) => writeFiles(folder, changed),
+    /** Runs a command such as `up --dry-run`. `onOutput` sees the messages as they are printed. */
+    async run(
+      line: string,
+      { onOutput, ...overrides }: Partial<Terminal> & { onOutput?: (text: string) => void } = {},
+    ) {
+      const command = parseCommand(line.split(' '))
+      if (command.kind !== 'stack') throw new Error(`Not a stack command: ${line}`)
+      const output = { out: '', err: '' }
+      const printer = (stream: 'out' | 'err') =>
+        createPrinter(
+          {
+            write: (text) => {
+              output[stream] += text
+              onOutput?.(text)
+            },
+          },
+          {},
+        )
+      const code = await runCommand(command.verb, command.args, {
+        homeDir: parent,
+        cwd: folder,
+        out: printer('out'),
+        err: printer('err'),
+        readStdin: async () => new Uint8Array(),
+        confirm: null,
+        interrupt: new AbortController().signal,
+        ...defaults,
+        ...overrides,
+        env: { ...defaults.env, ...overrides.env },
+      })
+      return { code, ...output }
+    },
+  }
+}
+
+/** Returns the terminal of a user who has the lab's key, and knows the host keys of `nodes`. */
+export function labTerminal(
+  { folder, net }: { readonly folder: string; readonly net: string },
+  nodes: readonly number[] = [1, 2, 3],
+) {
+  const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-home-'))
+  onTestFinished(() => rmSync(homeDir, { recursive: true, force: true }))
+  const knownHost = (node: number): string =>
+    `${net}.${10 + node} ${readFileSync(join(folder, `node${node}`, 'host_key.pub'), 'utf8')}`
+  writeFiles(homeDir, {
+    '.ssh/known_hosts': nodes.map(knownHost).join(''),
+    '.ssh/config': `IdentityFile ${join(folder, 'id_ed25519')}\n`,
+  })
+  return { homeDir, env: { DOCKER_HOST: `ssh://root@${net}.11` } }
+}
