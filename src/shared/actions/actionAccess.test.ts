@@ -56,6 +56,7 @@ it('limits these actions to resources, sources or tokens for all clusters', () =
     service.rollback: service web
     service.scale: service web
     service.unpin: service web, service db
+    stack.build: stack shop
     stack.deploy: stack shop
     stack.deployNewest: stack shop, repository /repo
     stack.remove: stack shop, volume files

@@ -93,7 +93,7 @@ it('gives each method these rules', () => {
     viewer, depends on the input, filtered, own stacks:
       actions.get automation.get
     viewer, depends on the input, own stacks:
-      stacks.compare stacks.written stacks.revision terminals.read
+      stacks.adapt stacks.compare stacks.written stacks.revision terminals.read
     viewer, filtered by stack:
       services.list stacks.list stacks.removed sites.list secrets.list secrets.watch configs.list
       configs.watch metrics.watch metrics.now volumes.read
@@ -105,7 +105,7 @@ it('gives each method these rules', () => {
       app.info app.background stacks.editService templates.list automation.readSchedule
       alwaysOn.status
     viewer, none of the clusters, depends on the input, own stacks:
-      stacks.check stacks.adapt
+      stacks.check
     viewer, none of the clusters, filtered, any stack:
       connections.list connections.watch setup.list people.list
     viewer, none of the clusters, filtered, filtered by stack:
@@ -182,7 +182,7 @@ it.each<[string, object, object]>([
 })
 
 it.each<[string, object, string]>([
-  ['stacks.check stacks.adapt', withVariables, 'revision r'],
+  ['stacks.check', withVariables, 'revision r'],
   ['stacks.plan stacks.written', withVariables, 'stack shop, revision r'],
   ['stacks.export', {}, 'all stacks'],
   ['stacks.export', { stack: 'shop', service: 'web' }, 'stack shop, service web'],

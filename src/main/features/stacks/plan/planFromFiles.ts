@@ -1,5 +1,4 @@
 // Loads a stack's files, creates a deploy plan from them, and keeps the plan in memory until it is deployed.
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type {
   ComposeProblem,
