@@ -70,6 +70,25 @@ describe('the simulated swarm', () => {
     expect(running(simulation, service)).toBe(3)
   })
 
+  it.each(['Replicated', 'Global'])('runs a finished %s service again only if its tasks change', (mode) => {
+    const simulation = startQuietSimulation(1, 0)
+    const TaskTemplate = {
+      ContainerSpec: { Image: 'tool:1', Args: ['sleep', '1'] },
+      RestartPolicy: { Condition: 'none' },
+    }
+    const spec = serviceSpec.parse({ Name: 'once', Mode: { [mode]: {} }, TaskTemplate })
+    const service = createService(simulation.cluster, simulation.orchestrator, spec)
+    const listStatesAfter = (edit: (spec: ServiceSpec) => void): string[] => {
+      simulation.later(20)
+      change(simulation, service, edit)
+      simulation.later(20)
+      return [...simulation.cluster.tasksOf(service.ID)].map(({ state }) => state)
+    }
+    expect(listStatesAfter((each) => void (each.Labels = { a: 'b' }))).toEqual(['complete'])
+    expect(listStatesAfter(withImage('tool:2'))).toEqual(['complete', 'complete'])
+    expect(service.UpdateStatus?.State).toBe('paused')
+  })
+
   it('reports the status of an update and a rollback', () => {
     const simulation = startQuietSimulation()
     const service = findService(simulation.cluster, 'shop_web')

@@ -139,6 +139,16 @@ export class Cluster {
     return this.attempts(serviceId, slotKey).filter(shouldBeRunning)
   }
 
+  /** As in swarmkit, a last task that its restart policy does not replace keeps its slot until the spec changes. */
+  updatableTasks(service: DemoService, slotKey: string): readonly DemoTask[] {
+    const desired = this.desiredTasks(service.ID, slotKey)
+    const last = this.attempts(service.ID, slotKey).at(-1)
+    if (desired.length > 0 || last === undefined || last.desired === 'remove') return desired
+    const condition = last.spec.RestartPolicy?.Condition
+    const isFinal = condition === 'none' || (condition === 'on-failure' && last.state === 'complete')
+    return isFinal && service.UpdateStatus?.State !== 'rollback_started' ? [last] : []
+  }
+
   addTask(task: DemoTask): void {
     this.tasks.set(task.id, task)
     getOrCreate(this.#byService, task.serviceId, () => new Set<DemoTask>()).add(task)

@@ -29,8 +29,12 @@ export class Orchestrator {
     this.reconcile(service)
     if (service.Spec.Mode.ReplicatedJob || service.Spec.Mode.GlobalJob) return
     const dirty = new Set<string>()
-    for (const task of this.#cluster.tasksOf(service.ID))
-      if (shouldBeRunning(task) && isDirty(this.#cluster, service, task)) dirty.add(task.slotKey)
+    const constraints = parseConstraints(service.Spec.TaskTemplate.Placement?.Constraints)
+    for (const task of this.#cluster.tasksOf(service.ID)) {
+      const node = task.slot === null ? this.#cluster.nodes.get(task.slotKey) : undefined
+      if (node !== undefined && !satisfies(node, constraints)) continue
+      if (this.#holdsSlot(service, task) && isDirty(this.#cluster, service, task)) dirty.add(task.slotKey)
+    }
     if (dirty.size > 0) this.#startRollout(service, [...dirty], kind)
     else if (kind === 'rollback') this.#endRollout(service, kind, { kind: 'completed' })
   }
@@ -71,6 +75,10 @@ export class Orchestrator {
     retryPending(this.#cluster)
   }
 
+  #holdsSlot(service: DemoService, task: DemoTask): boolean {
+    return this.#cluster.updatableTasks(service, task.slotKey).includes(task)
+  }
+
   #reschedule(service: DemoService, task: DemoTask): void {
     stopTask(this.#cluster, task, 'shutdown')
     if (task.slot === null || service.Spec.TaskTemplate.RestartPolicy?.Condition === 'none') return
@@ -83,7 +91,7 @@ export class Orchestrator {
   #reconcileReplicated(service: DemoService, replicas: number): void {
     const slots = new Map<number, DemoTask[]>()
     for (const task of this.#cluster.tasksOf(service.ID)) {
-      if (task.slot === null || !shouldBeRunning(task)) continue
+      if (task.slot === null || !this.#holdsSlot(service, task)) continue
       const slotTasks = slots.get(task.slot)
       if (slotTasks) slotTasks.push(task)
       else slots.set(task.slot, [task])
@@ -111,7 +119,11 @@ export class Orchestrator {
       const fits = node.Spec.Availability !== 'drain' && satisfies(node, constraints)
       const tasks = this.#cluster.desiredTasks(service.ID, node.ID)
       if (!fits) for (const task of tasks) stopTask(this.#cluster, task, 'shutdown')
-      else if (tasks.length === 0 && node.Spec.Availability === 'active' && node.Status.State === 'ready')
+      else if (
+        this.#cluster.updatableTasks(service, node.ID).length === 0 &&
+        node.Spec.Availability === 'active' &&
+        node.Status.State === 'ready'
+      )
         startTask(
           this.#cluster,
           createTask(this.#cluster, service, { slot: null, nodeId: node.ID, desired: 'running' }),

@@ -111,7 +111,7 @@ export class Rollout {
   }
 
   #replace(slotKey: string): void {
-    const oldTasks = this.#cluster.desiredTasks(this.#service.ID, slotKey)
+    const oldTasks = this.#cluster.updatableTasks(this.#service, slotKey)
     const [first] = oldTasks
     const isCurrent = oldTasks.every((old) => !isDirty(this.#cluster, this.#service, old))
     if (!first || isCurrent) return

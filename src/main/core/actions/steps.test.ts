@@ -137,6 +137,31 @@ describe('steps with dependencies', () => {
     expect(seen.at(-1)).toMatchObject({ state: 'converged' })
   })
 
+  it('are skipped as soon as a gate fails, while other steps continue', async () => {
+    const failing: Step = {
+      ...step('a', [], 5),
+      run: async function* () {
+        yield { detail: 'accepted', isAccepted: true }
+        return { state: 'failed', detail: 'crashed' }
+      },
+    }
+    const gated = { ...step('b', [], 5), gates: [{ id: 'a', label: 'a to start' }] }
+    const { seen } = await runAll([failing, gated, step('c', ['b'], 5), step('d', ['a'], 50)])
+    expect(seen[0]?.steps[1]).toMatchObject({ state: 'waiting', detail: 'Waiting for a to start' })
+    expect(seen.map(states)).toContain('a failed, b skipped, c skipped, d running')
+  })
+
+  it('do not start if their gate has thrown', async () => {
+    const gated = { ...step('b', [], 5), gates: [{ id: 'a', label: 'a' }] }
+    const { seen } = await runAll([
+      step('a', [], 5, new AppError('timeout', 'a is silent.')),
+      gated,
+      step('c', [], 50),
+    ])
+    const during = seen.find((each) => states(each) === 'a failed, b waiting, c running')
+    expect([during?.steps[1]?.detail, states(seen.at(-1))]).toEqual(['', 'a failed, b skipped, c done'])
+  })
+
   it('do not run again if already done, and do not start after a stop', async () => {
     const before: Step = {
       ...step('a', [], 5, new AppError('internal', 'taken')),

@@ -11,6 +11,7 @@ import type { StepStatus, StepTools } from './acceptedAction.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
 import { isBrieflyTransient, isTransientError } from '../jobs/retryPolicy.ts'
+import { formatList } from './previewText.ts'
 import { joinEvidence } from '../../../shared/state/operation.ts'
 
 export interface StepProgress {
@@ -40,6 +41,13 @@ export type Outcome =
       readonly facts?: StepFacts
     }
 
+export interface Gate {
+  /** The ID of the step to wait for. */
+  readonly id: string
+  /** Completes “Waiting for”. */
+  readonly label: string
+}
+
 export interface Step {
   readonly title: string
   readonly facts?: StepFacts
@@ -50,6 +58,8 @@ export interface Step {
    * dependencies have finished run in parallel.
    */
   readonly needs?: readonly string[]
+  /** The steps that must have succeeded first. If one fails, this step and its dependents are skipped. */
+  readonly gates?: readonly Gate[]
   /**
    * If true, the step runs even if the operation has failed or was stopped. Use this for steps that revert
    * temporary changes.
@@ -160,6 +170,7 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
     if (state === 'failed') {
       tracker.failed ??= outcome.error ?? null
       tracker.mark(index, 'failed', detail, facts)
+      tracker.skipGatedSteps(index)
       await tracker.report({ detail, log: [`${step.title} failed: ${detail}`] })
       return
     }
@@ -217,6 +228,7 @@ class StepTracker {
   readonly #list: OperationStep[]
   /** For each step, the indexes of its dependencies. */
   readonly #needs: ReadonlyArray<readonly number[]>
+  readonly #gates: ReadonlyArray<ReadonlyArray<Gate & { readonly index: number }>>
   /** The steps that threw an error, plus the steps that are skipped because they depend on a failed step. */
   readonly #blocked = new Set<number>()
   /** Steps whose request Docker has accepted. These steps are only waiting for the change to finish. */
@@ -246,6 +258,9 @@ class StepTracker {
     this.#needs = steps.map(({ needs }, index) =>
       needs === undefined ? (index === 0 ? [] : [index - 1]) : needs.map((id) => getStepIndex(indexes, id)),
     )
+    this.#gates = steps.map(({ gates = [] }) =>
+      gates.map((gate) => ({ ...gate, index: getStepIndex(indexes, gate.id) })),
+    )
   }
 
   step(index: number): Step {
@@ -261,7 +276,7 @@ class StepTracker {
       if (state !== 'waiting') return []
       const isAlways = this.step(index).always === true
       if (isAlways) return this.#areDependenciesFinished(index, isEnding) ? [index] : []
-      const isBlocked = isEnding || this.#blocked.has(index)
+      const isBlocked = isEnding || this.#blocked.has(index) || this.#listClosedGates(index).length > 0
       return !isBlocked && this.#needs[index]?.every((each) => this.#canDependentsStart(each)) === true
         ? [index]
         : []
@@ -278,7 +293,15 @@ class StepTracker {
   blockDependents(index: number): void {
     this.#blocked.add(index)
     for (const [each, needs] of this.#needs.entries())
-      if (!this.#blocked.has(each) && needs.includes(index)) this.blockDependents(each)
+      if (!this.#blocked.has(each) && (needs.includes(index) || this.#hasGate(each, index)))
+        this.blockDependents(each)
+  }
+
+  /** Marks the steps at once, because a deploy holds its lock for as long as a step may still start. */
+  skipGatedSteps(failed: number): void {
+    for (const index of this.#list.keys()) if (this.#hasGate(index, failed)) this.blockDependents(index)
+    for (const index of this.#blocked)
+      if (this.#list[index]?.state === 'waiting' && this.step(index).always !== true) this.#skip(index)
   }
 
   /** Lets dependent steps start, and stops counting this step toward the parallel limit. */
@@ -344,7 +367,7 @@ class StepTracker {
 
   skipRemaining(): void {
     for (const [index, { state }] of this.#list.entries()) {
-      if (state === 'waiting') this.mark(index, 'skipped', 'Not started', { isNotStarted: true })
+      if (state === 'waiting') this.#skip(index)
     }
     if (this.end === null && this.failed !== null) this.end = { error: this.failed }
   }
@@ -358,7 +381,25 @@ class StepTracker {
   }
 
   toStatus(detail: string, log: readonly string[] = []): StepStatus {
-    return { state: 'running', progress: this.#getTotalProgress(), detail, log, steps: [...this.#list] }
+    const steps = this.#list.map((step, index) => {
+      const isWaiting = step.state === 'waiting' && !this.#blocked.has(index)
+      const labels = isWaiting ? this.#listClosedGates(index).map(({ label }) => label) : []
+      return labels.length === 0 ? step : { ...step, detail: `Waiting for ${formatList(labels)}` }
+    })
+    return { state: 'running', progress: this.#getTotalProgress(), detail, log, steps }
+  }
+
+  #skip(index: number): void {
+    this.mark(index, 'skipped', 'Not started', { isNotStarted: true })
+  }
+
+  #hasGate(index: number, gate: number): boolean {
+    return this.#gates[index]?.some((each) => each.index === gate) === true
+  }
+
+  #listClosedGates(index: number): Gate[] {
+    const isOpen = (gate: number) => ['done', 'skipped'].includes(this.#list[gate]?.state ?? '')
+    return this.#gates[index]?.filter((gate) => !isOpen(gate.index)) ?? []
   }
 
   /** Returns the total progress of parallel steps, or the latest progress of sequential steps. */

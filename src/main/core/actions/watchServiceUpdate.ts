@@ -50,7 +50,7 @@ type ServiceReader = (
   signal: AbortSignal,
 ) => Promise<ServiceWithTasks | undefined>
 
-interface WatchOptions extends Pick<
+export interface WatchOptions extends Pick<
   Extract<FollowPlan, { kind: 'serviceConverges' }>,
   'replacedVersion' | 'unchanged' | 'requestedSpecs'
 > {

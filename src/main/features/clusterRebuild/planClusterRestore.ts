@@ -3,7 +3,6 @@
 import type { RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appStateLabels.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -20,6 +19,7 @@ import { createServiceSteps } from './createServices.ts'
 import { describePlan } from './describePlan.ts'
 import { fitServices } from './fitServices.ts'
 import { findNodeNeeds, mapSpec, pinSpec, type NodeMapping } from './nodeMapping.ts'
+import { orderServiceSteps } from './orderServiceSteps.ts'
 import { planData } from './planVolumeRestores.ts'
 import { createFolderStep, planHostPaths } from './planHostPaths.ts'
 import { isolateFailures, type RebuildOptions, type RebuildSource } from './rebuildPlan.ts'
@@ -230,7 +230,7 @@ function createSteps(
   const specs = new Map(services.map(({ name, spec }) => [name, spec]))
   const createStep = createServiceSteps({ definition, restores: data.restores }, specs, tools)
   const read = createBatchReader()
-  const checkStep = (spec: RawSpec, isBlocking: boolean): Step => {
+  const checkStep = (spec: RawSpec, isBlocking: boolean, awaitsJob = false): Step => {
     const name = spec.Name
     const [node, ...others] = data.findDataNodes(name)
     const restores = data.restores.filter(
@@ -238,7 +238,10 @@ function createSteps(
     )
     return isolate(
       [name],
-      checkServiceStep({ name, restores, logins: secrets.findChangedLogins(spec), isBlocking, read }, tools),
+      checkServiceStep(
+        { name, restores, logins: secrets.findChangedLogins(spec), isBlocking, awaitsJob, read },
+        tools,
+      ),
     )
   }
   const recordsStep: Step = {
@@ -257,9 +260,6 @@ function createSteps(
       }
     },
   }
-  const { databases = [], others = [] } = Object.groupBy(services, ({ spec }) =>
-    databaseStorage(spec) === null ? 'others' : 'databases',
-  )
   // An interrupted restore may have created services without verifying them, so verify them now. They have
   // the same name as in the backup, but a new ID.
   const unchecked = plan.existing.filter(({ Name }) =>
@@ -302,10 +302,6 @@ function createSteps(
       })
     }),
     ...plan.paths.folders.map((folder) => isolate(folder.services, createFolderStep(folder, specs, tools))),
-    // Databases start first, because many apps exit if their database does not respond.
-    ...databases.map(({ name, mapped }) => isolate([name], createStep(mapped))),
-    ...databases.map(({ spec }) => checkStep(spec, true)),
-    ...others.map(({ name, mapped }) => isolate([name], createStep(mapped))),
-    ...[...others.map(({ spec }) => spec), ...unchecked].map((spec) => checkStep(spec, false)),
+    ...orderServiceSteps({ services, unchecked, failed, finalSpecs: specs, createStep, checkStep }),
   ]
 }

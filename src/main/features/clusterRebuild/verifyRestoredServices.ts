@@ -1,11 +1,11 @@
 // Verifies that restored services run, use their restored volumes and accept their new passwords.
 import { AppError } from '../../../shared/errors.ts'
-import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
-import { watchServiceUpdate, type createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
+import type { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
+import { watchUnlessUnschedulable } from '../../core/actions/watchUnlessUnschedulable.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { acceptsPassword, verifyServicesStep } from '../backups/index.ts'
@@ -25,11 +25,13 @@ interface ServiceCheck {
   readonly logins: readonly ChangedCredentials[]
   /** If true, later steps wait until this check has finished. */
   readonly isBlocking: boolean
+  /** By default, the check does not wait for a job to finish. */
+  readonly awaitsJob?: boolean
   readonly read: ReturnType<typeof createBatchReader>
 }
 
 export const checkServiceStep = (
-  { name, restores, logins, isBlocking, read }: ServiceCheck,
+  { name, restores, logins, isBlocking, awaitsJob = false, read }: ServiceCheck,
   tools: RebuildTools,
 ): Step => ({
   title: `Check ${name}`,
@@ -40,13 +42,14 @@ export const checkServiceStep = (
     const [obstacle] = replicasOf(spec) === 0 ? [] : findUnschedulable([{ name, spec }], [...nodes.values()])
     if (obstacle) throw new AppError('operation.failed', obstacle.message, { hint: obstacle.hint })
     yield { detail: 'Waiting for the service’s tasks', isAccepted: !isBlocking }
-    const result = yield* watch(steps, signal, watchUnlessUnschedulable(id, read))
+    const poller = watchUnlessUnschedulable(id, false, { read, skipJob: !awaitsJob }, UNSCHEDULABLE_AFTER_MS)
+    const result = yield* watch(steps, signal, poller)
     if (result === null) return { state: 'stopped' }
     const service = steps.state().services.get(id)
     if (result.state !== 'converged' || service === undefined)
       throw new AppError(
         'operation.failed',
-        `${name} is not ${result.progress?.done ? 'fully ' : ''}running. ${result.detail}.`,
+        `${name} ${awaitsJob ? 'did not complete' : `is not ${result.progress?.done ? 'fully ' : ''}running`}. ${result.detail}.`,
         {
           hint: `Check the tasks and logs of ${name}.`,
         },
@@ -69,34 +72,6 @@ export const checkServiceStep = (
     return { state: 'done', detail: result.detail }
   },
 })
-
-/** Watches the service, but fails early if Docker keeps reporting that a task fits on no node. */
-function watchUnlessUnschedulable(id: string, read: ServiceCheck['read']): ProgressPoller {
-  let pendingSince: number | null = null
-  const poller = watchServiceUpdate(id, false, {
-    skipJob: true,
-    read: async (...request) => {
-      const reading = await read(...request)
-      // During an update, a new task may only be waiting for the old task's port or resources.
-      const isPending =
-        reading !== undefined &&
-        !isUpdateInProgress(reading.service.update.state) &&
-        reading.tasks.some(({ phase, error }) => phase === 'pending' && error?.includes('no suitable node'))
-      pendingSince = isPending ? (pendingSince ?? Date.now()) : null
-      return reading
-    },
-  })
-  return {
-    ...poller,
-    poll: async (...request) => {
-      const status = await poller.poll(...request)
-      const isStuck = pendingSince !== null && Date.now() - pendingSince >= UNSCHEDULABLE_AFTER_MS
-      return isStuck && status.state === 'running'
-        ? { ...status, state: 'failed', detail: status.detail.replace(/^Waiting: /, '') }
-        : status
-    },
-  }
-}
 
 async function checkLogin(
   { id, name, database }: Service,

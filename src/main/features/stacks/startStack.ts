@@ -18,6 +18,7 @@ import { isStoppedSpec, toStartedSpec } from '../../core/state/read/stoppedSpec.
 import { toSpecChange, updateServiceSpec } from '../services/index.ts'
 import { replacePreviousSpec } from '../storage/index.ts'
 import { readStackServices } from './readStackServices.ts'
+import { readStartOrder, toGates } from './startOrder/readStartOrder.ts'
 
 const apply = ({ Spec }: RawService): RawSpec => rawSpec.parse(toStartedSpec(Spec))
 
@@ -30,6 +31,7 @@ async function planStart({ stack }: ActionOf<'stack.start'>, context: ActionCont
   return {
     services: members.map(({ service }) => service),
     stopped: stopped.map(({ service }) => service),
+    order: readStartOrder(members.map(({ raw }) => raw.Spec)),
     pass,
     commands: stopped.map(({ service }) => startCommand(service)),
   }
@@ -71,12 +73,17 @@ export const startStack = defineAction<'stack.start'>({
   },
   run: async (action, context) => {
     const { stack } = action
-    const { services, stopped, pass, commands } = await planStart(action, context)
+    const { services, stopped, order, pass, commands } = await planStart(action, context)
     const read = createBatchReader()
+    const awaited = new Set(services.flatMap((service) => (runsToCompletion(service) ? [] : service.name)))
     // Services that an interrupted start has already updated are verified too.
     const steps = services
       .filter((service) => isStopped(service) || !runsToCompletion(service))
-      .map((service) => startStep(service, pass.willPin(service.id), read))
+      .map((service) => ({
+        ...startStep(service, pass.willPin(service.id), read),
+        id: service.name,
+        gates: toGates(order, service.name, awaited),
+      }))
     const summary = {
       done: () => `${stack} is running`,
       describeState: () => `${stack} may be partly started. Start it again to finish, or stop it`,

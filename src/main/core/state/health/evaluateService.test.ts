@@ -276,6 +276,13 @@ describe('a job', () => {
     expect(evaluate(service, [failed, task(1, 'ready', 5)], 60).reason?.final).toBeUndefined()
   })
 
+  it('is not down after Swarm has deleted its finished task', () => {
+    const one = { mode: { kind: 'replicated', replicas: 1 }, running: 0, desired: 1 } as const
+    expect(evaluate({ ...one, ...runOnce }, [], 60)).toMatchObject({ health: 'stopped', overdue: 0 })
+    expect(evaluate({ ...one, ...runOnce }, [], 5).health).toBe('starting')
+    expect(evaluate({ ...one, restart: 'none' }, [], 60).health).toBe('degraded')
+  })
+
   it('does not run on a node that is down', () => {
     const lost = task(1, 'running', 1, 1, { nodeId: 'dead', desiredState: 'complete' })
     expect(evaluate({ ...job, running: 1 }, [lost], 60)).toMatchObject({ running: 0, overdue: 1 })

@@ -2,7 +2,7 @@
 // are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
 import { eligibleNodes, meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { isJob, runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
+import { isJob, isRunOnce, runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
@@ -40,6 +40,11 @@ export function evaluateService(
   const wanted = isJob(service)
     ? []
     : readReplicas(service, tasks, now).filter((each) => isWanted(each, service, nodes))
+  // Swarm deletes a finished task together with its node, and does not replace it.
+  const isForgotten =
+    isRunOnce(service) && tasks.length === 0 && now - Date.parse(service.updatedAt) > START_GRACE_MS
+  if (isForgotten && service.mode.kind === 'replicated' && service.mode.replicas > 0)
+    return { ...service, running: 0, desired: 0, overdue: 0, health: 'stopped', reason: null, withoutData }
   const counted = isJob(service) ? countJob(service, tasks, now) : countReplicas(service, wanted, now)
   const slots = getCurrentExits(exits, service)
   const { restarts, atLeast } = countRestarts(slots)

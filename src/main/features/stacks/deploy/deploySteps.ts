@@ -1,12 +1,18 @@
 // Deploys a stack in phases: host folders, networks, secrets and configs, services. Services that are no longer
-// in the Compose file are normally removed last. The steps within a phase run in parallel.
+// in the Compose file are normally removed last. The steps within a phase run in parallel, as far as the
+// services' start order and ports allow.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { watchRemoval } from '../../../core/actions/watchRemoval.ts'
-import { watchServiceUpdate, createBatchReader } from '../../../core/actions/watchServiceUpdate.ts'
+import {
+  watchServiceUpdate,
+  createBatchReader,
+  type WatchOptions,
+} from '../../../core/actions/watchServiceUpdate.ts'
+import { watchUnlessUnschedulable } from '../../../core/actions/watchUnlessUnschedulable.ts'
 import type { ProgressPoller, PollStatus } from '../../../core/actions/progressPoller.ts'
 import {
   retryRequest,
@@ -29,13 +35,16 @@ import type { NetworkNames } from '../../services/index.ts'
 import type { PendingPlan, DesiredObject, DesiredService } from '../plan/pendingPlans.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, readLiveSwarm } from '../plan/readLiveSwarm.ts'
-import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './movePublishedPort.ts'
+import { retryUntilPortFree } from './movePublishedPort.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
 import { recreateNetworks } from './recreateNetworks.ts'
 import { watchUnchangedServices } from './watchUnchangedServices.ts'
+import { orderSteps } from '../startOrder/orderSteps.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const RESULT_POLL_MS = 100
+/** Another service of the deploy may still free a port or resources within this time. */
+const UNSCHEDULABLE_AFTER_MS = 30_000
 
 /**
  * Runs the deploy. After the first error, it sends no more requests and reports which changes were applied.
@@ -58,7 +67,12 @@ export function runDeploySteps(
 ): AsyncGenerator<StepStatus> {
   const { plan, networks, removed, folders = [], fills = [] } = pendingPlan
   const services = pendingPlan.services.filter(({ changes }) => changes)
-  const portOwners = findPortOwners(services)
+  const replacedServers = findReplacedServers(removed, services)
+  const { portOwners = [], pruned = [] } = Object.groupBy(
+    removed.filter((each) => !replacedServers.includes(each)),
+    ({ name }) => (pendingPlan.removedFirst.has(name) ? 'portOwners' : 'pruned'),
+  )
+  const order = orderSteps(pendingPlan.services, portOwners)
   const ids = { secrets: { ...existingIds.secrets }, configs: { ...existingIds.configs } }
   const requests = new RequestLog()
   const results: ServiceResults = new Map()
@@ -109,6 +123,30 @@ export function runDeploySteps(
       )
       return ''
     })
+  const watchService = (name: string, id: string, rollback: boolean, own: WatchOptions): ProgressPoller => {
+    const options = { ...own, read: sharedRead, withEvidence: true }
+    const poller = order.awaited.has(name)
+      ? watchUnlessUnschedulable(id, rollback, options, UNSCHEDULABLE_AFTER_MS)
+      : watchServiceUpdate(id, rollback, options)
+    return withServiceName(name, poller, waitReasons)
+  }
+  const checkDependencyStep = ({ id, name, status }: LiveService): Step => ({
+    title: `Check ${name}`,
+    facts: { services: [name] },
+    abortsAllOnError: true,
+    async *run(context, stop) {
+      yield { detail: '', isAccepted: true }
+      const isRolledBack = status.update?.startsWith('rollback') === true
+      const result = yield* watch(
+        context,
+        stop,
+        watchService(name, id, isRolledBack, { unchanged: 'Running' }),
+      )
+      if (result === null) return stoppedBeforeCheck
+      if (result.state !== 'converged') results.set(name, result)
+      return { state: result.state === 'converged' ? 'done' : 'failed', detail: result.detail }
+    },
+  })
   const applyServiceStep = (desired: DesiredService): Step => {
     const { name, live, spec } = desired
     const request = requests.add(`${live === null ? 'Create' : 'Update'} ${name}`)
@@ -125,7 +163,7 @@ export function runDeploySteps(
             const registryAuth = credentials ?? undefined
             const apply = () =>
               applyService(engine, { desired, ids, registryAuth, networks: readNetworks }, requestSignal)
-            return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
+            return retryUntilPortFree(order.portOwners.get(name), apply, requestSignal)
           })
         const recreate = (network: PendingPlan['networks'][number]) => {
           waitReasons.set(name, `Waiting for the network ${network.name}`)
@@ -150,13 +188,11 @@ export function runDeploySteps(
           callbacks.onCredentialsChange?.(id, credentials ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
-        const poller = watchServiceUpdate(id, false, {
-          read: sharedRead,
-          withEvidence: true,
+        const poller = watchService(name, id, false, {
           ...(live !== null && { replacedVersion: live.version }),
           ...(sameSpecNames.has(name) && { unchanged: 'Its tasks are in the requested state' }),
         })
-        const result = yield* watch(context, stop, withServiceName(name, poller, waitReasons))
+        const result = yield* watch(context, stop, poller)
         if (result === null) return stoppedAfterAccept
         const { state, detail } = result
         results.set(name, result)
@@ -193,19 +229,20 @@ export function runDeploySteps(
     },
   })
 
-  const replacedServers = findReplacedServers(removed, services)
-  const isRemovedFirst = (service: LiveService): boolean =>
-    pendingPlan.removedFirst.has(service.name) || replacedServers.includes(service)
   const steps = inPhases([
     ...folders.map((folder) => [createFolderStep(folder)]),
     ...(pendingPlan.replacement?.steps ?? []).map((step) => [step]),
-    removed.filter(isRemovedFirst).map(removeServiceStep),
+    replacedServers.map(removeServiceStep),
     replacedServers.map(waitForExitStep),
     networks.map(createNetworkStep),
     pendingPlan.objects.filter(({ verb }) => verb !== 'leave').map(applyObjectStep),
     fills.map(fillVolumeStep),
-    ...groupInPortOrder(services).map((group) => group.map(applyServiceStep)),
-    removed.filter((each) => !isRemovedFirst(each)).map(removeServiceStep),
+    [
+      ...order.unchanged.map((each) => order.inOrder(each.name, checkDependencyStep(each))),
+      ...portOwners.map((each) => order.inOrder(each.name, removeServiceStep(each))),
+      ...order.changed.map((each) => order.inOrder(each.name, applyServiceStep(each))),
+    ],
+    pruned.map(removeServiceStep).map(order.afterDependencies),
     unchangedPoller === null ? [] : [checkUnchangedStep(unchangedPoller)],
   ])
   const summary: StepsSummary = {
@@ -221,13 +258,14 @@ export function runDeploySteps(
       const exitCode = [...results.values()].find(
         (result) => result.state === 'failed' && result.exitCode,
       )?.exitCode
+      const unapplied = order.changed.flatMap(({ name }) => (results.has(name) ? [] : name))
       return {
         state,
         ...(exitCode !== undefined && { exitCode }),
         detail:
           state === 'converged'
             ? describeSuccess(pendingPlan, services.length)
-            : describeProgress(services, results, waitReasons),
+            : `${describeProgress(services, results, waitReasons)}${unapplied.length === 0 ? '' : `. Not applied: ${formatList(unapplied, 12)}`}`,
       }
     },
     describeState: () =>
@@ -253,8 +291,11 @@ type ServiceResults = Map<string, Pick<PollStatus, 'state' | 'detail' | 'exitCod
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
   let previousPhaseIds: readonly string[] = []
   return phases.flatMap((phase, phaseIndex) => {
-    const needs = previousPhaseIds
-    const steps = phase.map((step, index) => ({ ...step, id: `${phaseIndex}.${index}`, needs }))
+    const steps = phase.map((step, index) => ({
+      ...step,
+      id: step.id ?? `${phaseIndex}.${index}`,
+      needs: [...previousPhaseIds, ...(step.needs ?? [])],
+    }))
     if (steps.length > 0) previousPhaseIds = steps.map(({ id }) => id)
     return steps
   })

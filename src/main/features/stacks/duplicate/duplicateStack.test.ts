@@ -174,3 +174,18 @@ test('creates its own networks, and reports a name that is ambiguous on a shared
   expect(text).not.toContain('subnet')
   expect(notes).toEqual([expect.stringContaining('“web” will reach both stacks')])
 })
+
+test('keeps the start order, and runs a migration that a rollback has scaled to 0', () => {
+  const labels = { 'swarmdeck.after': 'db:healthy', 'swarmdeck.run-once': 'true' }
+  const idle = { image: 'tool', deploy: { replicas: 0, restart_policy: { condition: 'none' }, labels } }
+  const web = { image: 'nginx', deploy: { labels: { 'swarmdeck.after': 'migrate:completed' } } }
+  const { live, spec } = duplicate(
+    {},
+    { services: { web, db: { image: 'redis' }, migrate: idle, cron: idle } },
+  )
+  const find = (name: string) => live.services.find(({ Spec }) => Spec.Name === name)?.Spec
+  expect(spec?.Labels).toMatchObject(web.deploy.labels)
+  expect(find('test_migrate')).toMatchObject({ Labels: labels })
+  expect(find('test_migrate')?.Mode?.Replicated?.Replicas ?? 1).toBe(1)
+  expect(find('test_cron')?.Mode).toEqual({ Replicated: { Replicas: 0 } })
+})

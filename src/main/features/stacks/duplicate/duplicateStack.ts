@@ -2,6 +2,7 @@
 // overrides in the stack's own files could hide a volume or a domain. The copy has no Git or template origin.
 import { isUtf8 } from 'node:buffer'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { AFTER_LABEL } from '../../../../shared/compose/startOrder.ts'
 import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
@@ -9,13 +10,14 @@ import type { LiveStack } from '../../../core/compose/export/deployedObjectSchem
 import { omitKeys } from '../../../core/compose/export/exportContext.ts'
 import { exportedFile, exportStack } from '../../../core/compose/export/exportStack.ts'
 import { variablePlaceholder } from '../../../core/compose/export/formatStackFile.ts'
+import { findMigrations } from '../startOrder/readStartOrder.ts'
 import { containersOf, type CopyContext, type CopyOptions, createRenamer } from './copyContext.ts'
 import { separateMounts } from './separateMounts.ts'
 import { releasePorts, separateNetworks } from './separateNetworks.ts'
 import { createLabelRewriter, mapDomains } from './separateRoutes.ts'
 
 /** Swarmdeck's other labels describe the original: its URLs, its shared folders or its auto-deploy. */
-const COPIED_LABELS = new Set([RUN_ONCE_LABEL, 'swarmdeck.backup', 'swarmdeck.data.disposable'])
+const COPIED_LABELS = new Set([AFTER_LABEL, RUN_ONCE_LABEL, 'swarmdeck.backup', 'swarmdeck.data.disposable'])
 
 /** `notes` lists what the user must check. The Compose file starts with the notes and the changes. */
 export function duplicateStack(
@@ -24,6 +26,7 @@ export function duplicateStack(
 ): { source: StackSource; notes: string[] } {
   const context: CopyContext = { ...options, original, changes: new Set(), warnings: new Set() }
   const copy: LiveStack = { ...structuredClone(original), stack: options.name, secrets: [] }
+  runMigrations(copy)
   separateMounts(context, copy)
   if (options.isOtherCluster) removeNodeConstraints(context, copy)
   else releasePorts(context, copy)
@@ -89,6 +92,13 @@ function renameServices(context: CopyContext, copy: LiveStack, networks: Readonl
     if (container.Healthcheck) container.Healthcheck.Test = container.Healthcheck.Test.map(rewrite)
   }
   return rewrite
+}
+
+/** A rollback can leave a migration with 0 replicas, but the copy's new database needs it. */
+function runMigrations({ services }: LiveStack): void {
+  const migrations = findMigrations(services.map(({ Spec }) => Spec))
+  for (const { Spec } of services)
+    if (migrations.has(Spec.Name) && Spec.Mode?.Replicated) Spec.Mode.Replicated.Replicas ||= 1
 }
 
 function removeNodeConstraints({ changes }: CopyContext, copy: LiveStack): void {

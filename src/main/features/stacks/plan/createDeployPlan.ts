@@ -59,6 +59,8 @@ import { planVolumeFiles } from './planVolumeFiles.ts'
 import { listUnpinnedPaths, planVolumes } from './planVolumes.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
+import { findOrderProblems } from '../startOrder/findOrderProblems.ts'
+import { planMigrations } from '../startOrder/planMigrations.ts'
 import { listRisks, runPreflight, toPlanFindings, type PreflightContext } from '../../preflight/index.ts'
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import type { ImageBuild } from '../build/nameBuilds.ts'
@@ -204,7 +206,8 @@ export async function createDeployPlan(
       existing === null ? [] : { id: existing.id, current: imageOf(existing.spec), requested: imageOf(spec) },
   )
   const builds = await compareLocalBuilds(imageChanges, deps, signal)
-  const services = builds.size === 0 ? draft : planWith(builds)
+  const withBuilds = builds.size === 0 ? draft : planWith(builds)
+  const services = await planMigrations(withBuilds, rollbackTarget, deps, signal)
   const desiredServices = services.desired.map((each) =>
     rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
   )
@@ -287,6 +290,8 @@ export async function createDeployPlan(
     ...configs.findings,
     ...toPlanFindings([...problems, ...existingProblems]),
     ...findPortCycles(desiredServices),
+    ...findOrderProblems(desiredServices),
+    ...services.findings,
     ...findVirtualIpProblems(desiredServices, stack, state),
     ...findPortsInUse({
       desired: desiredServices,
@@ -305,7 +310,7 @@ export async function createDeployPlan(
     ),
     ...(rollbackTarget === undefined
       ? []
-      : findMovedTags(rollbackTarget, requests.services, services.digests)),
+      : findMovedTags(rollbackTarget, requests.services, withBuilds.digests)),
     ...volumes.findings,
     ...findOlderObjects(services.items, live, stack),
     // If the files already have the manual changes, the deploy reverts nothing.

@@ -28,6 +28,8 @@ export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'c
   readonly live: LiveService | null
   /** False if the deploy can skip this service. */
   readonly changes: boolean
+  /** Set for a migration that this deploy does not start. The deploy waits for it only if it is `running`. */
+  readonly migration?: 'running' | 'skipped'
   /** The image as written in the file, which determines the registry credentials to send. */
   readonly image: string
   /** If true, the deploy sends no registry credentials, so the service keeps its current credentials. */

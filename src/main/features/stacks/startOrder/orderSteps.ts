@@ -1,0 +1,58 @@
+// Works out what each service's step in a deploy waits for: its dependencies, and the owners of its new ports.
+import { findCycle } from '../../../../shared/compose/startOrder.ts'
+import type { Gate, Step } from '../../../core/actions/steps.ts'
+import { findPortOwners, groupInPortOrder } from '../deploy/movePublishedPort.ts'
+import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { LiveService } from '../plan/readLiveSwarm.ts'
+import { readStartOrder, toGates } from './readStartOrder.ts'
+
+/** @param removed the services that the deploy removes to take over their ports */
+export function orderSteps(services: readonly DesiredService[], removed: readonly LiveService[]) {
+  const order = readStartOrder(services.map(({ spec }) => spec))
+  const changed = services.filter(({ changes }) => changes)
+  const dependencies = services.filter(
+    ({ name, changes, migration }) =>
+      migration !== 'skipped' &&
+      (changes || migration === 'running' ? services : changed).some((each) =>
+        order.get(each.name)?.has(name),
+      ),
+  )
+  const awaited = new Set(dependencies.map(({ name }) => name))
+  const gates = new Map(services.map(({ name }) => [name, toGates(order, name, awaited)]))
+  const portOwners = findPortOwners([...changed, ...removed.map((live) => ({ ...live, live, spec: {} }))])
+  const getWaits = (name: string): string[] => [
+    ...(portOwners.get(name) ?? []),
+    ...(gates.get(name) ?? []).map(({ id }) => id),
+  ]
+  // An owner keeps its port until the successor may start, so that a failed gate does not leave the port unused.
+  for (const [successor, owners] of portOwners)
+    for (const owner of owners)
+      for (const gate of gates.get(successor) ?? []) {
+        const own: Gate[] = gates.get(owner) ?? []
+        if (own.some(({ id }) => id === gate.id)) continue
+        gates.set(owner, [...own, gate])
+        if (findCycle(new Map([...gates.keys()].map((name) => [name, getWaits(name)]))) !== null)
+          gates.set(owner, own)
+      }
+  const countGates = ({ name }: DesiredService): number => gates.get(name)?.length ?? 0
+  return {
+    portOwners,
+    awaited,
+    /** In the order in which the steps are listed. */
+    changed: groupInPortOrder(changed)
+      .flat()
+      .toSorted((a, b) => countGates(a) - countGates(b)),
+    unchanged: dependencies.flatMap(({ changes, live }) => (changes ? [] : (live ?? []))),
+    /** Makes a service's step wait for its turn. */
+    inOrder: (name: string, step: Step): Step => ({
+      ...step,
+      id: name,
+      needs: [...(portOwners.get(name) ?? [])],
+      gates: gates.get(name) ?? [],
+    }),
+    afterDependencies: (step: Step): Step => ({
+      ...step,
+      gates: [...awaited].map((id) => ({ id, label: id })),
+    }),
+  }
+}

@@ -1,0 +1,121 @@
+// Decides which migrations a deploy runs. Docker runs one whenever its task template changes, so a migration that
+// must not run keeps its current spec.
+import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { getPath, numberOf, withPath } from '../../../../shared/util/json.ts'
+import { readTasks } from '../../../core/actions/readTasks.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
+import { newestPerSlot } from '../../../core/state/taskOrder.ts'
+import type { DesiredService } from '../plan/pendingPlans.ts'
+import { planService, type planServices } from '../plan/planServices.ts'
+import { networkNames, type LiveService, type LiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { findMigrations } from './readStartOrder.ts'
+
+const REPLICAS = ['Mode', 'Replicated', 'Replicas']
+const FORCE_UPDATE = ['TaskTemplate', 'ForceUpdate']
+
+interface MigrationDeps {
+  readonly engine: Engine
+  readonly live: LiveSwarm
+  /** Newest first. */
+  readonly history: readonly StoredRevision[]
+}
+
+export async function planMigrations(
+  planned: ReturnType<typeof planServices>,
+  rollbackTarget: StoredRevision | undefined,
+  deps: MigrationDeps,
+  signal: AbortSignal,
+): Promise<ReturnType<typeof planServices> & { readonly findings: PlanFinding[] }> {
+  const isRollback = rollbackTarget !== undefined
+  const findings: PlanFinding[] = []
+  const migrations = new Set([
+    ...findMigrations(planned.desired.map(({ spec }) => spec)),
+    // The files of an old revision may not have a start order yet.
+    ...findMigrations(
+      planned.desired.flatMap(({ live }) => (isRollback && live !== null ? [live.spec] : [])),
+    ),
+  ])
+  const [items, desired, digests] = [[...planned.items], [...planned.desired], { ...planned.digests }]
+  const context = { networks: networkNames(deps.live.networks), tasks: new Map(), nodes: 0 }
+  for (const [index, service] of planned.desired.entries()) {
+    const { name, spec, live } = service
+    const item = items[index]
+    if (item === undefined || !migrations.has(name) || getPath(spec, ...REPLICAS) === 0) continue
+    const lastRun = live === null ? 'failed' : await readLastRun(live, deps, signal)
+    if (!isRollback && (lastRun === 'failed' || item.fields.length > 0)) {
+      items[index] = toRunItem(item, numberOf(getPath(spec, ...REPLICAS) ?? 1))
+      desired[index] = withNewRun(service)
+      continue
+    }
+    if (isRollback && (lastRun !== 'complete' || item.fields.length > 0))
+      findings.push(...checkRollback(name, rollbackTarget))
+    // In a rollback, 0 replicas end the alert of a failed migration, and the next deploy runs it again.
+    const isKept = live !== null && lastRun !== 'failed'
+    const idleSpec = isKept ? toStartedSpec(live.spec) : withPath(spec, REPLICAS, 0)
+    const idle = planService(name, idleSpec, live, undefined, context, false, false)
+    const note = isRollback ? 'A rollback does not run migrations' : ''
+    items[index] = { ...idle.item, restarts: false, tasks: 0, note }
+    digests[name] = idle.digests
+    desired[index] = {
+      ...service,
+      ...(isKept && { lookup: null, reusesImage: false, defersCredentials: false, keepsLogin: true }),
+      spec: idleSpec,
+      changes: idle.changes,
+      migration: isRollback || lastRun === 'complete' ? 'skipped' : 'running',
+    }
+  }
+  return { items, desired, digests, findings }
+}
+
+const checkRollback = (name: string, { revision }: StoredRevision): PlanFinding[] =>
+  revision.outcome === 'converged' || revision.outcome === 'detached'
+    ? []
+    : [
+        {
+          severity: 'warning',
+          code: 'plan.migrationSkipped',
+          message: `Revision ${revision.number} did not finish, and a rollback will not run its migration ${name}.`,
+          hint: 'To run the migration, deploy the files of that revision instead.',
+          item: name,
+          place: null,
+        },
+      ]
+
+/** Reads the tasks from Docker, because the cluster state may still show the run before the last. */
+async function readLastRun(
+  { id, name }: LiveService,
+  { engine, history }: MigrationDeps,
+  signal: AbortSignal,
+): Promise<'complete' | 'running' | 'failed'> {
+  const names = { service: () => undefined, nodeName: () => undefined }
+  const tasks = newestPerSlot(await readTasks(engine, { service: [id] }, names, signal))
+  const hasFailed = ({ phase, error }: Task): boolean =>
+    phase === 'failed' || phase === 'ended' || (phase === 'pending' && error !== null)
+  if (tasks.some(hasFailed)) return 'failed'
+  if (tasks.length > 0) return tasks.every(({ phase }) => phase === 'complete') ? 'complete' : 'running'
+  // Swarm has deleted the tasks, for example with their node. The deploy that ran them has the result.
+  const deploy = history.find(({ document }) =>
+    document.plan?.items.some((item) => item.name === name && item.verb !== 'leave'),
+  )
+  return (deploy ?? history[0])?.revision.outcome === 'converged' ? 'complete' : 'failed'
+}
+
+function toRunItem(item: PlanItem, tasks: number): PlanItem {
+  if (item.verb === 'create') return { ...item, note: 'The migration will run' }
+  const note = `The migration will run again${item.fields.length > 0 ? '' : ', because its last run did not complete'}`
+  return { ...item, verb: 'update', restarts: true, tasks, note }
+}
+
+/**
+ * Gives the run a task template that no earlier task has. Otherwise, Docker could skip the run, or list an earlier
+ * task and its exit code as current. Unlike the counter, the version also increases in `docker service rollback`.
+ */
+function withNewRun(service: DesiredService): DesiredService {
+  const { spec, live } = service
+  if (live === null) return service
+  const counter = Math.max(numberOf(getPath(live.spec, ...FORCE_UPDATE)) + 1, live.version)
+  return { ...service, changes: true, spec: withPath(spec, FORCE_UPDATE, counter) }
+}

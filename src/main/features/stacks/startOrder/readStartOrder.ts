@@ -1,0 +1,58 @@
+// Reads from service specs which services wait for which.
+import { AFTER_LABEL, parseStartOrder, type Dependency } from '../../../../shared/compose/startOrder.ts'
+import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { getPath, textOf, type Json } from '../../../../shared/util/json.ts'
+import type { Gate } from '../../../core/actions/steps.ts'
+
+/** By service name. It includes indirect dependencies, and has no cycles. */
+export type StartOrder = ReadonlyMap<string, ReadonlyMap<string, Dependency['condition']>>
+
+/** Returns the direct dependencies with their full names, or null if the label is invalid. */
+export function readDependencies(spec: Json): Dependency[] | null {
+  const label = (key: string): string => textOf(getPath(spec, 'Labels', key))
+  const dependencies = parseStartOrder(label(AFTER_LABEL))
+  return dependencies?.map((each) => ({ ...each, service: `${label(STACK_LABEL)}_${each.service}` })) ?? null
+}
+
+/** Ignores invalid labels and cycles. A plan refuses them, but the Docker CLI can deploy them. */
+export function readStartOrder(specs: readonly Json[]): StartOrder {
+  const direct = new Map(specs.map((spec) => [textOf(spec['Name']), readDependencies(spec) ?? []]))
+  const order = new Map([...direct.keys()].map((name) => [name, new Map<string, Dependency['condition']>()]))
+  for (const [name, found] of order) {
+    const queue = [...(direct.get(name) ?? [])]
+    for (const { service, condition } of queue) {
+      if (found.has(service) || !direct.has(service)) continue
+      found.set(service, condition)
+      queue.push(...(direct.get(service) ?? []))
+    }
+  }
+  return new Map(
+    [...order].map(([name, found]) => [
+      name,
+      new Map([...found].filter(([service]) => order.get(service)?.has(name) === false)),
+    ]),
+  )
+}
+
+const GOALS = { started: 'to start', healthy: 'to be healthy', completed: 'to complete' }
+
+/** @param steps the services that have a step. Its ID must be the service's name. */
+export const toGates = (order: StartOrder, name: string, steps: ReadonlySet<string>): Gate[] =>
+  [...(order.get(name) ?? [])].flatMap(([id, condition]) =>
+    steps.has(id) ? { id, label: `${id} ${GOALS[condition]}` } : [],
+  )
+
+/** A migration is a replicated run-once service that another service waits for with `completed`. */
+export function findMigrations(specs: readonly Json[]): Set<string> {
+  const awaited = specs
+    .flatMap((spec) => readDependencies(spec) ?? [])
+    .flatMap(({ service, condition }) => (condition === 'completed' ? service : []))
+  const runOnce = specs.filter(
+    (spec) =>
+      getPath(spec, 'Labels', RUN_ONCE_LABEL) === 'true' &&
+      getPath(spec, 'TaskTemplate', 'RestartPolicy', 'Condition') === 'none' &&
+      getPath(spec, 'Mode', 'Replicated') !== undefined,
+  )
+  return new Set(runOnce.map((spec) => textOf(spec['Name'])).filter((name) => awaited.includes(name)))
+}

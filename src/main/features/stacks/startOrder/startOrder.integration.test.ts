@@ -1,0 +1,310 @@
+// Deploys stacks with a start order on the demo swarm. See startOrder.lab.ts for Docker's own behavior.
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { startDemoEngine } from '../../../../demo/engine.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
+import { asMigration, orderedStack, waitingFor } from '../../../../testing/stacks/orderedStack.ts'
+import { testPipeline } from '../../../../testing/stacks/testPipeline.ts'
+import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+
+vi.setConfig({ testTimeout: 120_000 })
+beforeAll(startFastClock)
+
+let demo: LabApp
+beforeAll(async () => {
+  const engine = await startDemoEngine({ nodes: 3, services: 0, randomEvents: false })
+  demo = await connectTestApp(
+    () => ({ kind: 'local', socket: engine.socketPath }),
+    () => [],
+  )
+  return () => demo.close().finally(() => engine.close())
+})
+
+function open(stack: string) {
+  onTestFinished(async () => void (await demo.runToEnd({ kind: 'stack.remove', stack, volumes: [] })))
+  return orderedStack(demo, stack)
+}
+const image = 'nginx:1'
+const app = (web: string, migrate = web, db: object = {}) => ({
+  web: waitingFor('migrate:completed', { image: `nginx:${web}` }),
+  migrate: asMigration('db:healthy', { image: `tool:${migrate}`, command: ['sleep', '2'] }),
+  db: { image: 'store:1', ...db },
+})
+const listSteps = ({ steps }: Operation): string[] => steps.map(({ state, title }) => `${state} ${title}`)
+const unschedulable = { deploy: { placement: { constraints: ['node.labels.gpu==true'] } } }
+
+describe('a deploy', () => {
+  it('applies each service after its dependencies, and says what it waits for', async () => {
+    const stack = open('order')
+    const free = Object.fromEntries(Array.from({ length: 9 }, (_, index) => [`x${index}`, { image }]))
+    const gated = Object.fromEntries(Object.keys(free).map((key) => [`a${key}`, waitingFor('db', { image })]))
+    const started = await stack.start({ ...gated, ...app('1'), ...free })
+    const { steps } = await demo.until(
+      started,
+      (now) => now.steps.filter(({ accepted }) => accepted).length >= 10,
+    )
+    expect(steps.filter(({ state }) => state === 'waiting')).toHaveLength(11)
+    expect(steps.find(({ title }) => title === 'Create order_web')?.detail).toBe(
+      'Waiting for order_migrate to complete and order_db to be healthy',
+    )
+    expect(await stack.finish(started)).toMatchObject({ state: 'converged' })
+    await stack.expectOrder('db', 'migrate', 'web')
+    await expectSettled(demo)
+  })
+
+  it.each([
+    ['crashes', { image: 'store:broken' }, 'tasks keep failing'],
+    ['fits on no node', { image, ...unschedulable }, 'no node meets its constraints'],
+  ])('fails soon if a new dependency %s, and frees the lock', async (_, db, reason) => {
+    const stack = open('stuck')
+    const failed = await stack.deploy({ ...app('1', '1', db), other: { image } })
+    expect(failed.state).toBe('failed')
+    expect(failed.detail).toContain(reason)
+    expect(failed.detail).toContain('1 of 4 services up to date. Not applied: stuck_migrate and stuck_web')
+    expect(await stack.images()).toEqual({ db: db.image, other: image })
+    expect(listSteps(await stack.deploy(app('1'))).join()).not.toContain('Wait for')
+    await stack.expectOrder('db', 'migrate', 'web')
+  })
+
+  it('fails if an update leaves a dependency without a node, and prunes nothing', async () => {
+    const stack = open('moved')
+    await stack.deploy({ db: { image }, web: waitingFor('db', { image }), old: { image } })
+    const failed = await stack.deploy({ db: { image, ...unschedulable }, web: waitingFor('db', { image }) })
+    expect(listSteps(failed)).toEqual([
+      'failed Update moved_db',
+      'skipped Remove moved_old',
+      'skipped Check unchanged services',
+    ])
+  })
+
+  it('waits for an unchanged dependency, also through an unchanged service', async () => {
+    const stack = open('chain')
+    const chain = (web: string) => ({
+      db: { image, deploy: { placement: { constraints: ['node.hostname==demo-node3'] } } },
+      api: waitingFor('db', { image, command: ['api'] }),
+      web: waitingFor('api', { image: web }),
+    })
+    await stack.deploy(chain('nginx:1'))
+    expect(listSteps(await stack.deploy(chain('nginx:2'))).slice(0, 3)).toEqual([
+      'done Check chain_db',
+      'done Check chain_api',
+      'done Update chain_web',
+    ])
+    const node = { kind: 'node.availability', node: 'demo-node3' } as const
+    await demo.runToEnd({ ...node, availability: 'drain' })
+    onTestFinished(async () => void (await demo.runToEnd({ ...node, availability: 'active' })))
+    const failed = await stack.deploy(chain('nginx:3'))
+    expect(listSteps(failed)).toContain('failed Check chain_db')
+    expect(failed.detail).toMatch(/^chain_db: .*Not applied: chain_web$/)
+    expect((await stack.images())['web']).toBe('nginx:2')
+  })
+
+  it('leaves a port with its owner until the successor may start', async () => {
+    const stack = open('port')
+    const ports = (port: number) => ({ image, ports: [`${port}:80`] })
+    await stack.deploy({ kept: ports(8001), removed: ports(8002) })
+    const next = (migrate: string) => ({
+      ...app('1', migrate),
+      web: waitingFor('migrate:completed', { image, ports: ['8001:80', '8002:81'] }),
+      kept: ports(8003),
+    })
+    expect(listSteps(await stack.deploy(next('broken')))).toEqual(
+      expect.arrayContaining(['skipped Remove port_removed', 'skipped Update port_kept']),
+    )
+    expect(await stack.deploy(next('1'))).toMatchObject({ state: 'converged' })
+    // The owner of a port can also be a dependency of its successor.
+    const swapped = await stack.deploy({
+      ...next('1'),
+      kept: ports(8004),
+      new: waitingFor('kept', ports(8003)),
+    })
+    expect(listSteps(swapped).slice(0, 2)).toEqual(['done Update port_kept', 'done Create port_new'])
+  })
+
+  it('detaches only after the gates, and prints what it waits for', async () => {
+    const engine = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false })
+    onTestFinished(() => engine.close())
+    const { write, run } = testPipeline(`unix://${engine.socketPath}`)
+    const deploy = (code: number, migrate: string) => {
+      write('stack.yml', JSON.stringify({ services: app('1', migrate) }))
+      return run(code, 'deploy -c stack.yml --detach --resolve-image never shop')
+    }
+    const failed = await deploy(1, 'broken')
+    expect(failed).toContain('Create shop_web: Waiting for shop_migrate to complete\n')
+    expect(failed).toContain('fatal: cannot start')
+    expect(await deploy(0, '1')).toMatch(/The job is done.*Create shop_web: Accepted by Docker/s)
+  })
+})
+
+describe('a migration', () => {
+  it('runs only if it is new, has changed or has failed', async () => {
+    const stack = open('runs')
+    const runs = stack.countRuns
+    await stack.deploy(app('1'))
+    expect([(await stack.deploy(app('1'))).detail, await runs()]).toEqual(['No changes', 1])
+    expect([(await stack.deploy(app('2', '1'))).state, await runs()]).toEqual(['converged', 1])
+
+    const failed = await stack.deploy(app('3', 'broken'))
+    expect(failed).toMatchObject({ state: 'failed', exitCode: 1, evidence: expect.stringContaining('fatal') })
+    expect((await stack.images())['web']).toBe('nginx:2')
+    expect((await stack.revisions())[0]).toMatchObject({ outcome: 'failed', detail: failed.detail })
+    expect(await stack.drift()).toEqual([])
+    expect(await stack.changes(app('3', 'broken'))).toEqual(['update runs_web', 'update runs_migrate'])
+    expect([(await stack.deploy(app('3', 'broken'))).state, await runs()]).toEqual(['failed', 3])
+
+    // The first run has the same settings, and its exit code 0 is still in the task history.
+    await stack.deploy(app('3', '1'))
+    expect(await runs()).toBe(4)
+    await stack.expectOrder('migrate', 'web')
+  })
+
+  it('is awaited by the next deploy if it is still running', async () => {
+    const stack = open('slow')
+    const slow = { ...app('1'), migrate: asMigration('db', { image, command: ['sleep', '40'] }) }
+    const first = await stack.start(slow)
+    await demo.until(first, ({ detail }) => detail.includes('The job is running'))
+    expect((await demo.stop(first)).detail).toContain('Not started: create slow_web')
+    expect(listSteps(await stack.deploy(slow))).toContain('done Check slow_migrate')
+    expect(await stack.countRuns()).toBe(1)
+    await stack.expectOrder('migrate', 'web')
+  })
+
+  it('does not run in a rollback, or when its files are deployed again', async () => {
+    const stack = open('back')
+    await stack.deploy(app('1'))
+    await stack.deploy(app('2'))
+    const rollback = await stack.rollBack(1)
+    expect(formatOperation(rollback)).not.toContain('migrate')
+    expect(await stack.images()).toMatchObject({ web: 'nginx:1', migrate: 'tool:2' })
+    await expectSettled(demo, { staleAdvice: /migrate/ })
+    expect((await stack.planRollback(1)).findings.filter(({ item }) => item === 'back_migrate')).toEqual([])
+    expect(await stack.changes(app('2'))).toEqual(['update back_web'])
+    expect(await stack.countRuns()).toBe(2)
+  })
+
+  it('is scaled to 0 by a rollback if it has failed or was removed, and runs in the next deploy', async () => {
+    const stack = open('undo')
+    await stack.deploy(app('1'))
+    await stack.deploy(app('2', 'broken'))
+    expect((await stack.planRollback(2)).findings).toContainEqual(
+      expect.objectContaining({ code: 'plan.migrationSkipped' }),
+    )
+    await stack.rollBack(1)
+    await expectSettled(demo)
+    expect(await stack.countRuns()).toBe(0)
+    expect(await stack.changes(app('2', 'broken'))).toEqual(['update undo_web', 'update undo_migrate'])
+
+    await stack.deploy({ db: app('1').db })
+    await stack.rollBack(1)
+    expect([(await stack.images())['web'], await stack.countRuns()]).toEqual(['nginx:1', 0])
+    await stack.deploy(app('2'))
+    expect(await stack.countRuns()).toBe(1)
+  })
+
+  it('does not run when a stopped stack is started or deployed, in order', async () => {
+    const stack = open('night')
+    await stack.deploy(app('1'))
+    for (const start of [
+      () => demo.runToEnd({ kind: 'stack.start', stack: 'night' }),
+      () => stack.deploy(app('1')),
+    ]) {
+      await runToSuccess(demo, { kind: 'stack.stop', stack: 'night' })
+      expect(await start()).toMatchObject({ state: 'converged' })
+      await stack.expectOrder('db', 'web')
+    }
+    expect(await stack.countRuns()).toBe(1)
+  })
+
+  it('is pinned to the node of the data that it shares', async () => {
+    const volumes = ['data:/data']
+    const source = orderedStack(demo, 'pins').toSource({
+      web: waitingFor('migrate:completed', { image, volumes }),
+      migrate: asMigration('', { image, volumes }),
+    })
+    const request = { connectionId: demo.connectionId, stack: 'pins', source, prepareStorage: true }
+    const { items } = await clientOf(demo).stacks.plan({ ...request, resolveImage: 'never' })
+    const pins = items.flatMap(({ fields }) => fields.filter(({ name }) => name === 'placement.constraints'))
+    expect(pins).toEqual([pins[0], pins[0]])
+    expect(pins[0]?.after).toMatch(/^node\./)
+  })
+})
+
+describe('a restore from a backup', () => {
+  const path = mkdtempSync(join(tmpdir(), 'swarmdeck-order-'))
+  const destination = 'disk'
+  beforeAll(async () => {
+    const place = { kind: 'folder', path } as const
+    await clientOf(demo).backups.saveDestination({
+      name: destination,
+      place,
+      passphrase: 'correct horse',
+      isNew: true,
+    })
+  })
+  afterAll(() => rmSync(path, { recursive: true }))
+
+  async function rebuild(stack: string): Promise<Operation> {
+    await runToSuccess(demo, { kind: 'backup.create', sources: [], stack, destination })
+    const all = await clientOf(demo).backups.definitions({ connectionId: demo.connectionId })
+    await runToSuccess(demo, { kind: 'stack.remove', stack, volumes: [] })
+    const copy = all.find((each) => each.stack === stack)?.path ?? ''
+    return demo.runToEnd({ kind: 'cluster.rebuild', scope: { kind: 'stack', stack, destination, copy } })
+  }
+
+  it('follows the order, and runs no migration of a stopped stack', async () => {
+    const stack = open('again')
+    await stack.deploy(app('1'))
+    expect(await rebuild('again')).toMatchObject({ state: 'converged' })
+    await stack.expectOrder('db', 'migrate', 'web')
+    await runToSuccess(demo, { kind: 'stack.stop', stack: 'again' })
+    expect([(await rebuild('again')).state, await stack.countRuns()]).toEqual(['converged', 0])
+  })
+
+  it('does not create the dependents of a failed migration', async () => {
+    const stack = open('lost')
+    await stack.deploy(app('1'))
+    await stack.deploy(app('1', 'broken'))
+    const { error } = await rebuild('lost')
+    expect(error?.message).toMatch(/^lost_migrate did not complete.*incomplete for lost_migrate and lost_web/)
+    expect(Object.keys(await stack.images())).toEqual(['db', 'migrate'])
+  })
+})
+
+describe('a plan', () => {
+  const after = (label: string) => waitingFor(label, { image })
+  const rollsBack = asMigration('', { image })
+  const findErrors = async (stack: string, services: object) =>
+    (await orderedStack(demo, stack).plan(services)).findings.filter(({ severity }) => severity === 'error')
+
+  it.each([
+    [{ web: after('db:ready'), db: { image } }, 'The label swarmdeck.after of bad_web is invalid.'],
+    [{ web: after('db') }, 'bad_web waits for bad_db, which is not in'],
+    [{ web: after('db:completed'), db: { image } }, 'bad_db is not set up to run once'],
+    [
+      {
+        web: after('db:completed'),
+        db: { image, deploy: { ...rollsBack.deploy, update_config: { failure_action: 'rollback' } } },
+      },
+      'bad_db is not set up to run once',
+    ],
+    [{ api: after('web'), web: after('api') }, 'bad_api → bad_web → bad_api'],
+  ])('reports an order that it cannot follow at the label (%#)', async (services, message) => {
+    const lines = orderedStack(demo, 'bad').toSource(services).files[0]?.text.split('\n') ?? []
+    const line = lines.findIndex((each) => each.includes('swarmdeck.after')) + 1
+    expect(await findErrors('bad', services)).toMatchObject([
+      { code: 'plan.startOrder', message: expect.stringContaining(message), place: { line } },
+    ])
+  })
+
+  it('refuses to move a port to a dependency of its owner', async () => {
+    await open('knot').deploy({ web: { image, ports: ['8001:80'] } })
+    expect(
+      await findErrors('knot', { web: after('proxy'), proxy: { image, ports: ['8001:80'] } }),
+    ).toMatchObject([{ item: 'knot_web', hint: expect.stringContaining('two deploys') }])
+  })
+})
