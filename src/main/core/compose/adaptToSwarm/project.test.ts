@@ -215,6 +215,23 @@ describe('the start order', () => {
   })
 })
 
+it('keeps Swarm from stopping a service that starts slowly or checks its own name', () => {
+  const { services: loaded } = translate(
+    services(
+      'web: { image: web, healthcheck: { test: [CMD, curl, "http://web:3000"] }, depends_on: { db: { condition: service_healthy } } }',
+      'db: { image: db, healthcheck: { test: db ping } }',
+      'set: { image: web, hostname: a, healthcheck: { test: curl set, start_period: 1s } }',
+    ),
+  )
+  expect(
+    Object.values(loaded).map(({ hostname, healthcheck }) => [hostname, healthcheck?.start_period]),
+  ).toEqual([
+    ['web', 120e9],
+    [undefined, undefined],
+    ['a', 1e9],
+  ])
+})
+
 describe('a service that Swarm cannot run', () => {
   const text = (setting: string) =>
     services(

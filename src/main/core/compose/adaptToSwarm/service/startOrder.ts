@@ -22,6 +22,7 @@ import {
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { adaptHealthCheck } from './healthCheck.ts'
 
 const CONDITIONS: Readonly<Record<string, Dependency['condition']>> = {
   service_healthy: 'healthy',
@@ -112,6 +113,13 @@ export function adaptStartOrder(services: readonly RuleContext[], omitted: reado
     if (after.length > 0 && cycle === null)
       setServiceLabel(context.node, AFTER_LABEL, formatStartOrder(after))
     if (context.stack.runOnce.has(name)) adaptMigration(context)
+    else
+      adaptHealthCheck(
+        context,
+        [...needs.values()]
+          .flat()
+          .some(({ service, condition }) => service === name && condition === 'healthy'),
+      )
   }
 }
 
