@@ -162,7 +162,8 @@ async function build(
   const stop = (): void => void client.actions.detach({ operationId: operation.id }).catch(() => {})
   if (terminal.interrupt.aborted) stop()
   terminal.interrupt.addEventListener('abort', stop, { once: true })
-  let last: Operation['log'][number] | undefined
+  // The first line only says that the operation has started.
+  let last = operation.log.at(0)
   for await (const { operations } of client.actions.watch(undefined)) {
     operation = operations.find((each) => each.id === operation.id) ?? operation
     // The log holds only the newest lines.

@@ -183,7 +183,7 @@ it.each<[string, object, object]>([
 
 it.each<[string, object, string]>([
   ['stacks.check', withVariables, 'revision r'],
-  ['stacks.plan stacks.written', withVariables, 'stack shop, revision r'],
+  ['stacks.adapt stacks.plan stacks.written', withVariables, 'stack shop, revision r'],
   ['stacks.export', {}, 'all stacks'],
   ['stacks.export', { stack: 'shop', service: 'web' }, 'stack shop, service web'],
   ['drafts.get drafts.save drafts.remove', { form: 'stack', subject: 'shop' }, 'stack shop'],

@@ -1,7 +1,12 @@
 // The first stage of loading: parses and interpolates Compose files of any version. `adaptStack` uses it too.
 // The result has each file in two forms: `rawTrees` keeps the `${NAME}` references, and `trees` has the
 // variables substituted.
-import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import {
+  readProjectRecord,
+  type ProjectRecord,
+  PROJECT_KEY,
+  UNBUILT_IMAGE,
+} from '../../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
@@ -28,6 +33,8 @@ export function loadFiles(source: StackSource): LoadedFiles {
   const problems = new Problems()
   const record = readProjectRecord(source)
   const { files, variables } = createLoadContext(source, record, problems)
+  // Once the images have names, the files must load without the variables of their builds, as in a rollback.
+  const isBuilt = record !== null && source.files.every(({ text }) => !text.includes(UNBUILT_IMAGE))
   const parsedTrees: MapTree[] = []
   for (const path of source.compose) {
     const file = files.get(path)
@@ -43,7 +50,7 @@ export function loadFiles(source: StackSource): LoadedFiles {
     }
     const text = decodeText(file, problems, true)
     const tree = text === null ? null : readYaml(text, problems)
-    if (tree !== null) parsedTrees.push(tree)
+    if (tree !== null) parsedTrees.push(isBuilt ? withoutRecord(tree) : tree)
   }
   const rawTrees =
     source.choosesProfiles === true
@@ -54,6 +61,11 @@ export function loadFiles(source: StackSource): LoadedFiles {
   const refusals = record?.notes.filter(({ severity }) => severity === 'error') ?? []
   return { rawTrees, trees, files, variables, problems, refusals }
 }
+
+const withoutRecord = (tree: MapTree): MapTree => ({
+  ...tree,
+  entries: new Map([...tree.entries].filter(([key]) => key !== PROJECT_KEY)),
+})
 
 /** Warns if variables in `.env` are ignored, because Compose users expect them to be substituted. */
 function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, problems: Problems): void {

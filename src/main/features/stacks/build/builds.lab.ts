@@ -83,7 +83,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     app = await connect()
   }, 600_000)
   afterEach(async () => {
-    await docker(1, 'stack ls --format {{.Name}} | xargs -r docker stack rm')
+    await docker(1, 'service ls -q | xargs -r docker service rm')
     await docker(1, 'node ls -q | xargs -n1 docker node update --availability active')
     await expect.poll(() => page()).toBe('')
   })
@@ -99,7 +99,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
 
     const first = await succeed(project.run('up'))
     expect(first).toContain('COPY page.txt')
-    expect(first).not.toContain('Warning')
+    expect(first).not.toMatch(/Warning|Plan again/)
     expect(await page()).toBe('one')
     expect(readdirSync(project.folder, { recursive: true }).toSorted()).toEqual([
       'compose.yaml',
@@ -182,17 +182,35 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     for (const version of [1, 2, 3, 4, 5, 6]) {
       project.write({ 'web/page.txt': `version ${version}` })
       await succeed(project.run('up'))
+      // A copy of the service whose image was replaced still has the constraint of version 1.
+      if (version === 1)
+        await docker(
+          1,
+          `service create -d --name copy --constraint "$(docker service inspect kept_web --format '{{index .Spec.TaskTemplate.Placement.Constraints 0}}')" registry.lab:5000/web:1.0`,
+        )
     }
+    expect(await docker(1, 'service ps copy --format {{.DesiredState}}')).toBe('Running')
     expect(await Promise.all([1, 2, 3].map((node) => countImages(node, 'kept')))).toEqual([5, 5, 5])
-    const refused = await project.run('rollback kept 1')
-    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('has this build of kept_web') })
-    expect(await page()).toBe('version 6')
 
     // Only node1 still has the earlier images, and it cannot run the service.
-    for (const node of [2, 3]) await docker(node, 'container prune -f && docker image prune -af')
+    const pruneImages = (node: number) =>
+      docker(
+        node,
+        "container prune -f && docker images -q '127.0.0.1:47271/kept_build' | sort -u | xargs docker rmi -f || true",
+      )
     await docker(1, 'node update --availability drain node1')
-    expect(await succeed(project.run('rollback kept 2'))).not.toContain('Build')
-    expect(await page()).toBe('version 2')
+    await expect.poll(async () => Object.keys(await visit())).toEqual([expect.stringMatching(/2|3/)])
+    for (const node of [2, 3]) await pruneImages(node)
+    expect(await succeed(project.run('rollback kept 3'))).not.toContain('Build')
+    expect(await page()).toBe('version 3')
+
+    await pruneImages(1)
+    const refused = await project.run('rollback kept 4')
+    expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('has this build of kept_web') })
+    expect(await page()).toBe('version 3')
+    project.write({ 'web/page.txt': 'version 4' })
+    await succeed(project.run('up'))
+    expect(await page()).toBe('version 4')
   })
 
   test('changes nothing if the only node that can run the service does not get the image', async () => {
@@ -255,33 +273,40 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(await visit()).toEqual({ [node]: 'two' })
     const spec = await docker(1, 'service inspect --format "{{json .Spec.TaskTemplate}}" followed_web')
     expect(spec).toContain('MODE=edited')
-    expect(spec).toContain(`node.hostname == node${node}`)
+    expect(spec).toContain(`node.hostname==node${node}`)
 
     // The lock is free during a build, and the rollback is the later request.
     repository.commit('Build slowly', {
-      'web/Dockerfile': `${DOCKERFILE}RUN until wget -qO- http://${lab.address(`node${node}`)}:8080/page.txt | (read -r page; [ "$page" = one ]); do sleep 1; done\n`,
+      'web/Dockerfile': `${DOCKERFILE}RUN until wget -qO- http://${lab.net}.2:5000/v2/go-on/tags/list; do sleep 1; done\n`,
     })
     const slow = await app.run({ kind: 'stack.deployNewest', stack: 'followed' })
     const first = (await handlers.stacks.revisions(target, context)).at(-1)
     await deploy({ kind: 'stack.restore', stack: 'followed', revision: first?.id ?? '' })
+    await docker(
+      2,
+      'tag registry.lab:5000/base:1 registry.lab:5000/go-on && docker push -q registry.lab:5000/go-on',
+    )
     const { error } = await app.until(slow, ({ state }) => state !== 'running')
     expect(error?.message).toMatch(/deployed revision \d of followed during the build/)
     expect(await page()).toBe('one')
   })
 
   test('points a running Compose project to Convert', async () => {
-    const label = (key: string, value: string) => `--label com.docker.compose.${key}=${value}`
-    await docker(
-      2,
-      `run -d --name legacy ${label('project', 'legacy')} ${label('service', 'web')} ${label('config-hash', '0')} registry.lab:5000/web:1.0`,
+    const text = 'services: { web: { image: "registry.lab:5000/web:1.0", network_mode: none } }'
+    await lab.exec(
+      'node2',
+      'sh',
+      '-ec',
+      'mkdir /legacy; cd /legacy; echo "$1" >compose.yaml; docker compose up -d',
+      'sh',
+      text,
     )
-    onTestFinished(async () => void (await docker(2, 'rm -f legacy')))
     const project = create('legacy')
     expect(await project.run('up --yes')).toMatchObject({
       code: 1,
       err: expect.stringContaining('legacy is running with Compose on node2'),
     })
-    await docker(2, 'kill legacy')
+    await docker(2, 'kill legacy-web-1')
     await succeed(project.run('up --dry-run'))
   })
 

@@ -135,6 +135,8 @@ const createCopyStep = (services: readonly DesiredService[], tools: ActionTools)
         const missing = yield* streamOutput((log) => distribute(located, tag, { tools, steps, log }, stop))
         for (const each of missing) skipped.add(each)
       }
+      // The next plan uses the cached state, which must have the new labels.
+      await tools.clusterState(stop)
       return { state: 'done', detail: skipped.size === 0 ? '' : `Skipped ${formatList([...skipped])}` }
     } catch (error) {
       if (stop.aborted) return { state: 'stopped' }

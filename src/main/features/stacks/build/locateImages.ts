@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { isBuildConstraint, localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
+import { withPath, type Json } from '../../../../shared/util/json.ts'
 import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -13,6 +13,7 @@ import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { list } from '../../../core/docker/fieldSchemas.ts'
 import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
+import { constraintsOf } from '../storageNode/storageGroups.ts'
 
 export interface ServiceSpec {
   readonly name: string
@@ -155,6 +156,4 @@ export function withBuildConstraint(spec: Json, image: string): Json {
 }
 
 const ownConstraints = (spec: Json): string[] =>
-  listOf(getPath(spec, ...CONSTRAINTS))
-    .map(textOf)
-    .filter((each) => !isBuildConstraint(each))
+  constraintsOf(spec).filter((each) => !isBuildConstraint(each))

@@ -43,6 +43,13 @@ test('writes the name into the files, where a later plan leaves it', async () =>
   expect(withoutBuildNames(source)).toEqual(translate(upload(files)))
 })
 
+test('named files do not need the variables of their builds', async () => {
+  const project = upload({ ...files, ...withBuild('{ context: web, args: ["TOKEN=${TOKEN:?}"] }') })
+  expect(loadStack(translate(project)).problems).toMatchObject([{ code: 'compose.variableMissing' }])
+  const { source } = await name({ ...project, env: { TOKEN: 'a' } })
+  expect(loadStack({ ...source, env: {} }).problems).toEqual([])
+})
+
 test.each<[string, Files]>([
   ['content', { 'web/a.txt': 'b' }],
   ['a new file', { 'web/b.txt': '' }],

@@ -7,6 +7,8 @@ import { pruneLocalImages } from '../../images/index.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
+import { labelKeyOf } from '../../../../shared/swarm/constraintMatch.ts'
+import { constraintsOf } from '../storageNode/storageGroups.ts'
 
 const KEPT_REVISIONS = 5
 const TIMEOUT_MS = 20_000
@@ -29,7 +31,12 @@ export async function* withPrunedBuilds(
       ...live.services.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
     ])
     const name = buildRepositoryOf(stack)
-    const labels = new Set([...images].flatMap((image) => parseBuiltImage(image)?.label ?? []))
+    // Swarm would stop a task whose node loses a label that its service requires.
+    const constraints = live.services.flatMap(({ spec }) => constraintsOf(spec))
+    const labels = new Set([
+      ...[...images].flatMap((image) => parseBuiltImage(image)?.label ?? []),
+      ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
+    ])
     const retained = { images, labels, names: new Set([localImageName(name)]) }
     await pruneLocalImages(engine, tools, { name, retained }, signal)
   }

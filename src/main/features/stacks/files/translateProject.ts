@@ -14,6 +14,7 @@ import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
 import { digestComposeFiles, type GitSource } from './readRepository.ts'
 import { parseComposeRoot } from './referencedFiles.ts'
+import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 
 interface TranslateOptions {
   readonly stack: string
@@ -60,15 +61,13 @@ export function createTranslator(
   }
 }
 
-const PIN_PATTERN = /^node\.(hostname|id)\s*==/
-
 /** Maps each service to the constraint that pins it to a node. */
 function listPins(source: StackSource): Map<string, string> {
   return new Map(
     listServices(source).flatMap(([key, service]) =>
       listOf(getPath(service, 'deploy', 'placement', 'constraints'))
         .map(textOf)
-        .flatMap((each) => (PIN_PATTERN.test(each) ? [[key, each] as const] : [])),
+        .flatMap((each) => (namesNode(each) ? [[key, each] as const] : [])),
     ),
   )
 }

@@ -15,6 +15,7 @@ import { splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
 import { SETTING_PATTERN } from '../revisions/viewerSource.ts'
 import type { RecordContent, SharedValues } from './recordFormat.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 
 type ValueTest = (name: string, value: string) => boolean
 
@@ -113,8 +114,10 @@ function selectValues(
     ([name, value]) =>
       read.variables.has(name) && !Object.hasOwn(source.env, name) && remaining.get(name) !== value,
   )
-  // An update of a template would generate a new password for any variable that is not listed.
-  const given = document.variables.filter((name) => isUsed(name) || source.template !== undefined)
+  // If a variable is not listed, an update of a template would generate a new password for it, and a project's next
+  // build would lack the argument.
+  const listsAll = source.template !== undefined || readProjectRecord(source) !== null
+  const given = document.variables.filter((name) => listsAll || isUsed(name))
   return {
     env: { ...shareable(removed), ...env },
     envFiles,
