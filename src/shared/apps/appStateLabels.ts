@@ -17,7 +17,6 @@ import type { Service } from '../model/swarm/service.ts'
 import type { Task } from '../model/swarm/task.ts'
 import { publishedPortUrl } from '../network/publishedPortUrl.ts'
 import { isDatabasePort } from '../databases/databasePorts.ts'
-import { labelKeyOf } from '../swarm/constraintMatch.ts'
 
 const appLabelKey = 'swarmdeck.app'
 const appRecordSchema = z.object({
@@ -71,16 +70,6 @@ const appRecordSchema = z.object({
   pinnedTo: z.string().default(''),
 })
 export type AppRecord = z.infer<typeof appRecordSchema>
-
-/** Prefix of the labels that mark a node as having an app's image. */
-export const imageLabelPrefix = 'swarmdeck.app.'
-
-/**
- * Whether the constraint limits an app to the nodes that have its image. Only apps without a registry need
- * this.
- */
-export const isImageConstraint = (constraint: string): boolean =>
-  labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
 export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[appLabelKey] !== undefined
 

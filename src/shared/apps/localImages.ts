@@ -1,5 +1,5 @@
 // Names of the images that Swarmdeck builds without a registry, and of the node labels that track them.
-import { imageLabelPrefix, isImageConstraint } from './appStateLabels.ts'
+import { imageLabelPrefix, isImageConstraint } from '../swarm/imageConstraint.ts'
 
 /** Must be the same on every node, because it is part of the image name. */
 export const TUNNEL_PORT = 47_271

@@ -5,7 +5,15 @@ import { previousTaskConstraint } from './temporaryPin.ts'
 
 const nodes = new Map([
   ['a', sampleNode({ id: 'a', hostname: 'a', role: 'manager', labels: { db: 'true', disk: 'ssd' } })],
-  ['b', sampleNode({ id: 'b', hostname: 'b', role: 'worker', labels: { disk: 'ssd' } })],
+  [
+    'b',
+    sampleNode({
+      id: 'b',
+      hostname: 'b',
+      role: 'worker',
+      labels: { disk: 'ssd', 'swarmdeck.app.web.1': '1' },
+    }),
+  ],
 ])
 
 test.each([
@@ -13,6 +21,7 @@ test.each([
   [['node.id==a'], true],
   [['node.labels.db==true'], true],
   [['node.labels.disk==ssd'], false],
+  [['node.labels.swarmdeck.app.web.1==1'], false],
   [['node.role==manager'], false],
   [['node.hostname!=b'], false],
   [[previousTaskConstraint(), 'node.id==a'], false],

@@ -3,6 +3,7 @@ import type { SwarmNode } from '../model/swarm/node.ts'
 import { essentialLocalData, type Service } from '../model/swarm/service.ts'
 import { compileConstraint } from './constraintMatch.ts'
 import { splitUpdatePin } from './temporaryPin.ts'
+import { isImageConstraint } from './imageConstraint.ts'
 
 /** The constraints without those that Swarmdeck adds for the duration of a change. */
 export const ownConstraints = (constraints: readonly string[]): string[] => splitUpdatePin(constraints)[0]
@@ -14,7 +15,8 @@ export const namesNode = (constraint: string): boolean => /^\s*node\.(?:hostname
  * but a label that only one server has is.
  */
 export function isPinned(constraints: readonly string[], nodes: ReadonlyMap<string, SwarmNode>): boolean {
-  const own = ownConstraints(constraints)
+  // Any node that joins can get an image's label.
+  const own = ownConstraints(constraints).filter((each) => !isImageConstraint(each))
   if (own.some(namesNode)) return true
   if (!own.some((each) => /^\s*(?:node|engine)\.labels\.[^=!]+==/i.test(each))) return false
   const tests = own.map(compileConstraint)

@@ -1,5 +1,4 @@
 // Finds the restored services that cannot start as they are, and applies the remedies that the user chose.
-import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
@@ -14,6 +13,7 @@ import { checkDigests } from './missingDigests.ts'
 import { mustKeep, pinSpec, placementOf, weighUnmet } from './nodeMapping.ts'
 import type { RebuildOptions } from './rebuildPlan.ts'
 import type { RebuildContext } from './rebuildTools.ts'
+import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 

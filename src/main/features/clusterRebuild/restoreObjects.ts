@@ -1,6 +1,5 @@
 // Recreates node labels, networks, configs and secrets, as well as the volumes that have driver options.
 // Objects that already exist are never overwritten.
-import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -18,6 +17,7 @@ import { placementOf, type NodeMapping } from './nodeMapping.ts'
 import { describeList } from './rebuildPlan.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { SecretValues } from './secretValues.ts'
+import { imageLabelPrefix } from '../../../shared/swarm/imageConstraint.ts'
 
 interface ObjectsInput {
   readonly definition: ClusterDefinition

@@ -1,6 +1,5 @@
 // Uses the drain plan to predict how a node failure affects each service and the quorum, and suggests fixes.
 import type { Action } from '../../../shared/actions/index.ts'
-import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { FailureCause } from '../../../shared/state/nodeFailure.ts'
 import { localData } from '../../../shared/model/swarm/service.ts'
@@ -19,6 +18,7 @@ import { capitalize } from '../../../shared/text/strings.ts'
 import { isDatabase, publishesDatabasePort } from '../../../shared/databases/databasePorts.ts'
 import { canUnpinFrom, findUnpinRisk, toUnpinAction } from '../../../shared/state/unpin.ts'
 import { namesNode } from '../../../shared/swarm/dataPin.ts'
+import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
 export type FailureAnalysisState = Pick<ClusterState, 'nodes' | 'services' | 'tasks' | 'backups'>
 

@@ -9,8 +9,8 @@ import type { Status } from '../../ui/status/status.ts'
 import { listSteps, type Finding, type Step } from './problemSteps.ts'
 import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
-import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
+import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
 export interface ListLine {
   readonly id: string

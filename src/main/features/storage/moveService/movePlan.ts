@@ -2,7 +2,6 @@
 // data behind.
 import { randomBytes } from 'node:crypto'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { localData } from '../../../../shared/model/swarm/service.ts'
@@ -37,6 +36,7 @@ import type { MovedService, MoveRecord, MoveTools, Side } from './moveJournalEnt
 import { conflictError, mergePaths, planData, type PlannedPath } from './planData.ts'
 import { assertMounted } from '../../../core/state/health/missingMounts.ts'
 import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 
 export type MoveAction = ActionOf<'service.move'>
 type Context = ActionContext<MoveTools>

@@ -6,7 +6,7 @@ import { imageOf } from '../../../core/state/read/rawService.ts'
 import { changeNode } from '../../nodes/index.ts'
 import type { MovePlan } from './movePlan.ts'
 import type { Move } from './moveJournalEntry.ts'
-import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 
 /**
  * Puts the services' images on the target node in advance, so that pulling them does not add to the

@@ -12,8 +12,8 @@ import { addPin } from '../temporaryConstraints.ts'
 import { requestStop } from '../stopServices.ts'
 import { listVolumeContainers } from '../volumes/volumeApi.ts'
 import { specForSide, type Move, type MovedService, type Side } from './moveJournalEntry.ts'
-import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 import { SERVICE_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 
 /** The services are down while Swarmdeck polls, so a short interval keeps the downtime low. */
 const POLL_INTERVAL_MS = 20
