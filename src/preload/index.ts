@@ -1,5 +1,5 @@
 // The only bridge between a page and the main process. It forwards RPC messages without parsing them.
-import { contextBridge, ipcRenderer, type IpcRendererEvent } from 'electron'
+import { contextBridge, ipcRenderer, webUtils, type IpcRendererEvent } from 'electron'
 
 type Listener = (session: string, text: string) => void
 
@@ -15,4 +15,5 @@ contextBridge.exposeInMainWorld('swarmdeckWire', {
   send: (session: string, frame: string) => ipcRenderer.send('swarmdeck:frame', session, frame),
   onFrame: (listener: Listener) => listen('swarmdeck:frame', listener),
   onClosed: (listener: Listener) => listen('swarmdeck:closed', listener),
+  getPath: (file: File) => webUtils.getPathForFile(file),
 })

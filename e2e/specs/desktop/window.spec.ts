@@ -26,7 +26,7 @@ test(
       expect(await page.evaluate('[typeof require, typeof process, Object.keys(swarmdeckWire)]')).toEqual([
         'undefined',
         'undefined',
-        ['send', 'onFrame', 'onClosed'],
+        ['send', 'onFrame', 'onClosed', 'getPath'],
       ])
     })
 

@@ -13,7 +13,10 @@ export interface PreloadTransport {
 
 declare global {
   interface Window {
-    readonly swarmdeckWire?: PreloadTransport
+    readonly swarmdeckWire?: PreloadTransport & {
+      /** Empty unless the user dropped or chose the file. */
+      getPath(file: File): string
+    }
   }
 }
 

@@ -20,7 +20,7 @@ import { PageHeader } from '../../ui/page/PageHeader.tsx'
 import type { AppDraft } from '../apps/new/NewAppPage.tsx'
 import { useDraft } from '../drafts/useDraft.ts'
 import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
-import { selectionFromDrop } from '../stacks/editor/readFiles.ts'
+import { getDroppedPath, selectionFromDrop } from '../stacks/editor/readFiles.ts'
 import { RepositoryForm } from '../stacks/editor/RepositoryForm.tsx'
 import { templateKey, type TemplateForm } from '../stacks/templates/templateForm.ts'
 import { TemplatePane } from '../stacks/templates/TemplatePane.tsx'
@@ -91,7 +91,8 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
     if (!event.dataTransfer.types.includes('Files')) return
     event.preventDefault()
     setDragOver(event.type === 'dragover')
-    if (event.type === 'drop') forms.openFiles(selectionFromDrop(event.dataTransfer))
+    if (event.type === 'drop')
+      forms.openFiles(getDroppedPath(event.dataTransfer) ?? selectionFromDrop(event.dataTransfer))
   }
   return (
     <div

@@ -104,6 +104,17 @@ export function selectionFromFiles(list: Iterable<File>): Selection {
   }
 }
 
+/**
+ * In the desktop app, returns the path of a single dropped folder or Compose file. Reading by path has no size
+ * limit for build contexts, and can be repeated later.
+ */
+export function getDroppedPath({ items, files }: DataTransfer): string | null {
+  const [file, ...others] = files
+  if (file === undefined || others.length > 0) return null
+  const isProject = isYaml(file.name) || items[0]?.webkitGetAsEntry()?.isDirectory === true
+  return (isProject && window.swarmdeckWire?.getPath(file)) || null
+}
+
 /** Reads dropped folders recursively. */
 export async function selectionFromDrop(data: DataTransfer): Promise<Selection> {
   const entries = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
