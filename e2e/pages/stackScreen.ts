@@ -39,6 +39,15 @@ export class StackScreen {
     await expect(this.summary).toBeVisible()
   }
 
+  /** Drops a file or folder on the Deploy page. */
+  async drop(path: string): Promise<void> {
+    const { page } = this.#screen
+    const session = await page.context().newCDPSession(page)
+    const data = { items: [], files: [path], dragOperationsMask: 1 }
+    for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+      await session.send('Input.dispatchDragEvent', { type, x: 600, y: 400, data })
+  }
+
   /** Replaces the whole file, as if by pasting. */
   async write(text: string): Promise<void> {
     await this.code.click()

@@ -174,9 +174,9 @@ for (const { colorScheme, ...size } of windows) {
     await code.write('services:\n  web:\n    imagee: nginx\n')
     await expect(code.problems.locator('[data-severity=error]').first()).toBeVisible()
     await scan('files of a stack, with an error')
-    await screen.button('Adapt').click()
-    await expect(screen.main.getByRole('complementary', { name: 'Adapt to the swarm' })).toBeVisible()
-    await scan('adapting a stack')
+    await screen.button('Translate').click()
+    await expect(screen.main.getByRole('complementary', { name: 'Translation for Swarm' })).toBeVisible()
+    await scan('translation of a project')
 
     await screen.goTo('services?sort=updated')
     const services = screen.table('Services')

@@ -5,7 +5,7 @@ import { StackScreen } from '../../pages/stackScreen.ts'
 
 const PASSWORD = 'correct-horse-battery'
 
-test('the Deploy page opens the right form for each kind of input', async ({ demo }, info) => {
+test('the Deploy page opens the right form for each kind of input', async ({ demo, swarmdeck }) => {
   test.setTimeout(180_000)
   const { page, main } = demo
   const stack = new StackScreen(demo)
@@ -55,14 +55,11 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
   })
 
   await test.step('a dropped folder', async () => {
-    const folder = info.outputPath('wiki')
+    const folder = join(swarmdeck.home, 'wiki')
     mkdirSync(folder)
     writeFileSync(join(folder, 'compose.yaml'), 'services: { dropped: { image: nginx } }')
     await paste('')
-    const session = await page.context().newCDPSession(page)
-    const data = { items: [], files: [folder], dragOperationsMask: 1 }
-    for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
-      await session.send('Input.dispatchDragEvent', { type, x: 600, y: 400, data })
+    await stack.drop(folder)
     await expect(stack.name).toHaveValue('wiki')
     await expect(stack.code).toContainText('dropped')
   })
@@ -71,6 +68,7 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
     await paste('services:\n  pasted:\n    image: nginx')
     await page.keyboard.press('Enter')
     await expect(stack.name).toBeFocused()
+    await demo.button('Use files as written').click()
     await expect(stack.code.locator('.cm-line')).toHaveText(['services:', 'pasted:', 'image: nginx'])
   })
 

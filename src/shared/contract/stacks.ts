@@ -92,8 +92,8 @@ export const stacksContract = {
       choices: adaptChoices.default({}),
       /** From `standalone.readProject`. The files then keep the project's node, images and host paths. */
       project: runningProject.optional(),
-      /** An earlier result that the user has edited. The new result keeps the edits. */
-      edited: stackSource.optional(),
+      /** An earlier result, before and after the user edited it. The new result keeps the edits. */
+      edited: z.object({ base: stackSource, source: stackSource }).optional(),
     }),
     z.object({
       adaptations: z.array(adaptation),

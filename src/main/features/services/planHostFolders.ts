@@ -143,7 +143,7 @@ async function planMount(
         ...finding,
         code: 'plan.hostPathMissing',
         message: `${name} mounts ${path}, which is not an absolute path.`,
-        hint: 'Use a volume, a config or an absolute path on the node. In the stack editor, Adapt makes this change.',
+        hint: 'Use a volume, a config or an absolute path on the node. In the stack editor, “Translate” makes this change.',
       },
     ]
   const { constraints } = summarizeSpec(after)

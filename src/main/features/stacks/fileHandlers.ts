@@ -38,14 +38,9 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       const result = translateProject(source, { ...options, choices: { ...stored, ...choices } })
       if (edited === undefined) return result
 
-      const before = { ...source, profiles: edited.profiles }
-      const base = translateProject(before, {
-        ...options,
-        choices: readProjectRecord(edited)?.choices ?? {},
-      }).source
       const { source: merged } = await mergeStackFiles(
-        (path) => base.files.find((file) => file.path === path),
-        edited,
+        (path) => edited.base.files.find((file) => file.path === path),
+        edited.source,
         result.source,
         { choices: 'theirs', variables: {}, git, signal },
       )

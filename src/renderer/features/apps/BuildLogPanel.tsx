@@ -212,13 +212,14 @@ interface LogTextProps {
   readonly fromEnd?: boolean
 }
 
-function LogText({ lines, fromEnd: scrollToEnd = false }: LogTextProps) {
+export function LogText({ lines, fromEnd: scrollToEnd = false }: LogTextProps) {
   const containerRef = useRef<HTMLDivElement>(null)
-  const count = lines.length
+  // An operation's log has a maximum length, so new lines may not change the count.
+  const end = lines.length + (lines.at(-1)?.at ?? 0)
   useEffect(() => {
-    if (scrollToEnd && count > 0 && containerRef.current !== null)
+    if (scrollToEnd && end > 0 && containerRef.current !== null)
       containerRef.current.scrollTop = containerRef.current.scrollHeight
-  }, [scrollToEnd, count])
+  }, [scrollToEnd, end])
   return (
     <div ref={containerRef} className={classes.log} tabIndex={0} role="log" aria-label="Build log">
       {lines.map(({ at, text }, index) => (

@@ -161,10 +161,12 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
               submitLabel="Read repository"
               initial={gitStack}
               onSubmit={async (location) => {
-                const source = await client.stacks.readGit(location)
+                const read = await forms.toDraft(
+                  await client.stacks.readGit(location),
+                  suggestGitName(location),
+                )
                 // A clone can take long, and the user may have left the page.
-                if (page.current !== null)
-                  await forms.openStack({ name: suggestGitName(location), source, isUnedited: true })
+                if (page.current !== null) await forms.openStack(read)
               }}
             />
           )}

@@ -101,7 +101,11 @@ export function SourceCards({ input, isImageDefault, forms, onGitStack }: Source
           name={kind === 'compose' ? 'Compose file' : 'Docker command'}
           description={kind === 'compose' ? 'Open it in the stack editor' : 'Convert it to a Compose file'}
           isDefault
-          onClick={() => void forms.openStack({ name, source: sourceOf(compose), skippedFlags: skipped })}
+          onClick={() =>
+            kind === 'compose'
+              ? forms.openPasted(sourceOf(compose), name)
+              : void forms.openStack({ name, source: sourceOf(compose), skippedFlags: skipped })
+          }
         />
       )
     }

@@ -2,14 +2,16 @@
 import { useMutation } from '@tanstack/react-query'
 import { useNavigate } from 'react-router'
 import { AppError } from '../../../shared/errors.ts'
-import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
+import type { GitLocation, StackSource } from '../../../shared/model/swarm/stack.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
+import { useStackScope } from '../../api/useStackScope.ts'
 import type { AppDraft } from '../apps/new/NewAppPage.tsx'
 import { prefillDraft } from '../drafts/prefillDraft.ts'
 import { emptyForm, type FormValues } from '../services/form/formValues.ts'
 import { stackDraftKey, startDraft, type StackDraft } from '../stackDrafts/stackDraft.ts'
+import { isComposeProject, translateDraft } from '../stackDrafts/translateDraft.ts'
 import { readFiles, sourceOfFiles, type Selection } from '../stacks/editor/readFiles.ts'
 import { suggestName, suggestServiceName } from './suggestName.ts'
 
@@ -18,39 +20,58 @@ export type DeployForms = ReturnType<typeof useDeployForms>
 /** Files from the browser, a path on the computer that runs Swarmdeck, or null if the user canceled. */
 type FileChoice = Selection | string | null
 
+const toStackName = (name: string): string => name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')
+
 export function useDeployForms() {
   const connectionId = useConnectionId()
   const { client, drafts } = useApi()
+  const allowedStacks = useStackScope()
   const navigate = useNavigate()
   const openStack = async (draft: StackDraft) => {
     const show = () => void navigate(address.stackDraft(connectionId))
-    const name = draft.name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')
+    const name = toStackName(draft.name)
     await startDraft(drafts.open(stackDraftKey(connectionId, null)), { ...draft, name }, show)
     show()
   }
-  const reading = useMutation({
-    mutationFn: async (pending: FileChoice | Promise<FileChoice>) => {
-      const chosen = await pending
-      if (chosen === null) return null
-      if (typeof chosen === 'string')
-        return { source: await client.stacks.readFolder({ path: chosen }), name: suggestName(chosen) }
-      const source = sourceOfFiles(await readFiles(chosen.files))
-      if (source === null)
-        throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
-          hint: 'Include the Compose file, such as docker-compose.yml.',
-        })
-      return { source, name: chosen.folderName }
-    },
-  })
+  const toDraft = async (source: StackSource, name: string): Promise<StackDraft> => {
+    const draft = { name: toStackName(name), source, isUnedited: true }
+    if (!(await isComposeProject(client, source))) return draft
+    const translate = (wanted: string) =>
+      translateDraft(client, connectionId, {
+        ...draft,
+        // A token that is limited to stacks cannot translate under another name.
+        name: allowedStacks?.includes(wanted) === false ? (allowedStacks[0] ?? '') : wanted,
+      })
+    const translated = await translate(draft.name)
+    const projectName = translated.translation?.projectName ?? draft.name
+    // The translation contains the stack's name, and uses the choices stored under that name.
+    return projectName === draft.name ? translated : translate(toStackName(projectName))
+  }
+  const readChoice = async (chosen: FileChoice): Promise<StackDraft | null> => {
+    if (chosen === null) return null
+    if (typeof chosen === 'string')
+      return toDraft(await client.stacks.readFolder({ path: chosen }), suggestName(chosen))
+    const source = sourceOfFiles(await readFiles(chosen.files))
+    if (source === null)
+      throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
+        hint: 'Include the Compose file, such as docker-compose.yml.',
+      })
+    return toDraft(source, chosen.folderName)
+  }
+  const reading = useMutation({ mutationFn: (read: () => Promise<StackDraft | null>) => read() })
+  const open = (read: () => Promise<StackDraft | null>) =>
+    reading.mutate(read, {
+      onSuccess: (draft) => {
+        if (draft !== null) void openStack(draft)
+      },
+    })
   return {
     reading,
+    toDraft,
     openStack,
-    openFiles: (chosen: FileChoice | Promise<FileChoice>) =>
-      reading.mutate(chosen, {
-        onSuccess: (draft) => {
-          if (draft !== null) void openStack({ ...draft, isUnedited: true })
-        },
-      }),
+    openFiles: (chosen: FileChoice | Promise<FileChoice>) => open(async () => readChoice(await chosen)),
+    openPasted: (source: StackSource, name: string) =>
+      open(async () => ({ ...(await toDraft(source, name)), isUnedited: false })),
     openService: (image?: string) => {
       const show = (): void => void navigate(address.newService(connectionId))
       if (image === undefined) return show()

@@ -83,10 +83,10 @@ export const stackPages: readonly ObjectPage[] = [
   { ...metrics, to: address.stackMetrics },
   { label: 'Services of', keywords: '', to: address.stack },
   { ...history, keywords: `${history.keywords} rollback revert`, to: address.stackHistory },
-  { label: 'Edit', keywords: 'change compose yaml file build', isChange: true, to: address.editStack },
+  { label: 'Edit', keywords: 'change compose yaml file translate', isChange: true, to: address.editStack },
   {
     label: 'Redeploy',
-    keywords: 'deploy plan',
+    keywords: 'deploy plan build',
     isChange: true,
     to: (id, name) => `${address.editStack(id, name)}?step=plan`,
   },

@@ -125,7 +125,6 @@ const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: 
   'database.raise': ['upgrade database', 'Database of blog-db'],
   'database.remove': ['blog-db database', 'Database of blog-db'],
   'database.switch': ['blog-db database', 'Database of blog-db'],
-  'image.build': ['build shop', 'Edit shop'],
   'image.prune': ['prune', 'Free space…'],
   'image.pull': ['pull', 'Pull an image…'],
   'image.remove': ['remove image', 'Images'],
@@ -147,6 +146,7 @@ const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: 
   'swarm.shareHistory': ['shared stack history', 'Shared stack history'],
   'swarm.autolock': ['autolock', 'Autolock'],
   'swarm.backup': ['raft backup', 'Back up Raft state…'],
+  'stack.build': ['build shop', 'Redeploy shop'],
   'swarm.forceNew': ['force new cluster', 'Recovery'],
   'swarm.init': ['swarm init', 'Set up a new swarm'],
   'swarm.restore': ['raft restore', 'Restore Raft state…'],
@@ -170,8 +170,8 @@ const kindsOutsidePalette: readonly ActionKind[] = [
   'swarm.unlock',
   // A notice on the Cluster page offers this while a restored manager has an old address.
   'swarm.renewAddress',
-  // “Review and deploy” runs this if a project's images have changed.
-  'stack.build',
+  // Only the REST API offers this.
+  'image.build',
   // A suggestion or a problem offers a pin, and its undo removes it.
   'service.pin',
   'service.unpin',

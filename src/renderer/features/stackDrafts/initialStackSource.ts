@@ -48,7 +48,7 @@ export const startingSourceQuery = (
     retry: false,
   })
 
-async function loadStartingSource(
+export async function loadStartingSource(
   client: Client,
   connectionId: string,
   stack: string,

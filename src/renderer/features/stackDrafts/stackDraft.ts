@@ -1,15 +1,36 @@
 // The draft of a stack's files. An existing stack has a draft only while its files have changes.
 import type { ConvertedCommand } from '../../../shared/compose/convertCommand.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type {
+  Adaptation,
+  AdaptChoices,
+  ComposeProblem,
+  StackSource,
+} from '../../../shared/model/swarm/stack.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Draft, DraftKey } from '../../api/draftStore.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'
 import type { RunningProject } from '../../../shared/model/swarm/runningProject.ts'
 
+/** How a draft's files were translated from a Compose project. */
+export interface Translation {
+  /** The files that the translation changes, as the user wrote them. */
+  readonly original: Pick<StackSource, 'files' | 'compose'>
+  /** The files that the translation wrote, without later edits. */
+  readonly result: Pick<StackSource, 'files' | 'compose'>
+  readonly choices: AdaptChoices
+  readonly adaptations: readonly Adaptation[]
+  readonly problems: readonly ComposeProblem[]
+  readonly projectName: string | null
+  /** The choices, variables and paths that `result` is based on. */
+  readonly inputs: string
+}
+
 export interface StackDraft {
   /** The stack name that the user entered, which may not be valid yet. */
   readonly name: string
   readonly source: StackSource
+  /** Missing if the files are deployed as written. */
+  readonly translation?: Translation | undefined
   /**
    * The `version` of the deployed files that the draft is based on. If it is missing, the editor sets it to the
    * current version.

@@ -13,6 +13,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useNodeProjects } from '../../api/useNodeProjects.ts'
 import { stackDraftKey, startDraft } from '../stackDrafts/stackDraft.ts'
+import { translateDraft } from '../stackDrafts/translateDraft.ts'
 import classes from './StacksPage.module.css'
 
 export function NodeProjects({ connectionId }: { readonly connectionId: string }) {
@@ -27,7 +28,7 @@ export function NodeProjects({ connectionId }: { readonly connectionId: string }
       const files = await client.standalone.readProject({ connectionId, nodeId, name })
       await startDraft(
         drafts.open(stackDraftKey(connectionId, null)),
-        { ...files, name, isUnedited: true },
+        await translateDraft(client, connectionId, { ...files, name, isUnedited: true }),
         showDraft,
       )
     },

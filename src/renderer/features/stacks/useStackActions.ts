@@ -4,24 +4,28 @@ import {
   IconCopy,
   IconFileExport,
   IconFileText,
+  IconFolderOpen,
   IconListCheck,
   IconPlayerPlay,
   IconPlayerStop,
   IconRestore,
   IconTrash,
 } from '@tabler/icons-react'
+import { useMemo } from 'react'
 import { isStackStopped, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import type { ObjectAction, ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
-import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.tsx'
 import { useRebuildDisabledReason } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { openExport } from '../services/ExportDialog.tsx'
 import { openDuplicate, useDeployTargets } from './DuplicateDialog.tsx'
+import { getProjectFolder } from '../stackDrafts/readProjectAgain.ts'
+import { useDeployedSource } from './useDeployedSource.ts'
 import type { StackRow } from './stackRows.ts'
 
 /** @param stack null if the stack no longer exists */
@@ -33,6 +37,9 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
   const scopeReason = useStacksBlock()
   const canDeploy = useDeployTargets().length > 0
   const editor = address.editStack(connectionId, name)
+  const adminBlock = useGlobalRoleBlock()
+  const source = useDeployedSource(connectionId, name)
+  const folder = useMemo(() => source && getProjectFolder(source), [source])
   const editing: ObjectActions = [
     { label: 'Edit', group: 'change', hasButton: true, icon: IconCode, to: editor },
     {
@@ -41,6 +48,14 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
       hasButton: true,
       icon: IconListCheck,
       to: `${editor}?step=plan`,
+    },
+    folder !== undefined && {
+      label: 'Read folder again',
+      group: 'change',
+      hasButton: true,
+      icon: IconFolderOpen,
+      disabledReason: adminBlock,
+      to: address.folderPlan(connectionId, name),
     },
   ]
   const restore: ObjectAction = {

@@ -86,7 +86,7 @@ test('a new choice keeps the edits to the translated files', async () => {
   }
   const chosen = await client.stacks.adapt({
     ...request,
-    edited,
+    edited: { base: source, source: edited },
     choices: { 'services.vpn': { way: 'omit' } },
   })
   expect(loadStack(chosen.source).check.services).toMatchObject([{ name: 'web', image: 'nginx:2' }])

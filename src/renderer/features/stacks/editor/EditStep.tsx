@@ -1,23 +1,29 @@
 // The first step of the stack editor. It shows the code editor, the file list, validation problems and a diff.
-// It also suggests changes that adapt the files to Swarm.
+// For a Compose project, it also shows the decisions of the translation.
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
 import { useId, useRef, useState, type ReactNode } from 'react'
 import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { PROJECT_KEY } from '../../../../shared/compose/projectRecord.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { formatPlural, formatBytes } from '../../../ui/format.ts'
 import { DriftNotice } from '../DriftNotice.tsx'
-import { SwarmAdaptationPanel } from './SwarmAdaptationPanel.tsx'
+import { SideBySideDiff } from './SideBySideDiff.tsx'
+import { TranslationPanel } from './TranslationPanel.tsx'
+import type { TranslationState } from './useTranslation.ts'
+import { useApi } from '../../../api/ApiProvider.tsx'
+import { replaceDraft } from '../../drafts/replaceDraft.tsx'
+import { getOriginalSource, hasEdits } from '../../stackDrafts/translateDraft.ts'
 import { CodeEditor, MAX_HIGHLIGHT_CHARS, type JumpTarget } from '../../codeEditor/CodeEditor.tsx'
 import { CompareWithRunning } from './CompareWithRunning.tsx'
 import { FilesPanel } from './FilesPanel.tsx'
 import { findNextProblem, sortProblems } from './problemOrder.ts'
 import { ProblemsPanel } from './ProblemsPanel.tsx'
 import { findSourceFile, starterComposeFile, withText } from '../../codeEditor/sourceEdits.ts'
-import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
+import { stackDraftKey, type StackDraft } from '../../stackDrafts/stackDraft.ts'
 import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
 import { useCompletionNames } from './useCompletionNames.ts'
 import { useStackCheck } from './useStackCheck.ts'
@@ -39,6 +45,7 @@ export interface EditStepProps {
   /** How the draft is stored. */
   readonly status: string
   readonly notice: ReactNode
+  readonly translating: TranslationState
   readonly jump: JumpTarget | null
   readonly onJump: (jump: JumpTarget) => void
   readonly onDraft: (draft: StackDraft) => void
@@ -50,12 +57,14 @@ export function EditStep(props: EditStepProps) {
   const roleDisabledReason = useRoleBlock()
   const allowedStacks = useStackScope()
   const { connectionId, stack, draft, starting, isChanged, jump, onJump, onDraft, onDiscard, onPlan } = props
-  const { source } = draft
+  const { source, translation } = draft
+  const { drafts } = useApi()
   const [selectedPath, setSelectedPath] = useState(source.compose[0] ?? '')
   const [handledJump, setHandledJump] = useState(jump)
-  const [isComparing, setComparing] = useState(false)
-  const [isAdapting, setAdapting] = useState(draft.project !== undefined && draft.isUnedited === true)
-  const [sourceBeforeAdapt, setSourceBeforeAdapt] = useState<StackSource | null>(null)
+  const [view, setView] = useState<'edit' | 'deployed' | 'original'>('edit')
+  const [isPanelOpen, setPanelOpen] = useState(true)
+  const isComparing = view === 'deployed'
+  const showsPanel = translation !== undefined && isPanelOpen
   const [isNameTouched, setNameTouched] = useState(false)
   const hintId = useId()
   const nameInput = useRef<HTMLInputElement>(null)
@@ -64,14 +73,21 @@ export function EditStep(props: EditStepProps) {
   if (jump !== handledJump) {
     setHandledJump(jump)
     if (jump !== null) setSelectedPath(jump.file)
-    setComparing(false)
+    setView('edit')
   }
   const file =
     findSourceFile(source, selectedPath) ?? findSourceFile(source, source.compose[0] ?? '') ?? source.files[0]
   const path = file?.path ?? ''
   // The example file starts selected, so that pasting replaces it. With the user's own file, the name is next.
   const isExample = stack === null && file?.text === starterComposeFile
-  const problems = sortProblems(check?.problems ?? [], source)
+  // The check reports the translation's errors. The lines of its warnings are not those of the translated files.
+  const translationProblems = (translation?.problems ?? []).flatMap((each) =>
+    each.severity === 'error' ? [] : { ...each, place: null },
+  )
+  // Translating stack files a second time would lose their builds.
+  const canTranslate =
+    translation === undefined && !findSourceFile(source, source.compose[0] ?? '')?.text.includes(PROJECT_KEY)
+  const problems = sortProblems([...(check?.problems ?? []), ...translationProblems], source)
   const nameError = validateName(stack ?? draft.name, allowedStacks)
   const showLocation = (location: ComposeLocation) =>
     onJump({ file: location.file, line: location.line, column: location.column })
@@ -83,6 +99,16 @@ export function EditStep(props: EditStepProps) {
     setNameTouched(true)
     if (nameError === null) onPlan()
     else nameInput.current?.focus()
+  }
+  const translate = () => {
+    setPanelOpen(true)
+    props.translating.start()
+  }
+  const revertTranslation = () => {
+    const next = { ...draft, source: getOriginalSource(draft), translation: undefined }
+    setView('edit')
+    if (hasEdits(draft)) replaceDraft(drafts.open(stackDraftKey(connectionId, stack)), next)
+    else onDraft(next)
   }
   const goToNextProblem = (line: number, column: number, back: boolean) => {
     const next = findNextProblem(problems, source, { file: path, line, column }, back)
@@ -123,28 +149,27 @@ export function EditStep(props: EditStepProps) {
                 variant="default"
                 aria-pressed={isComparing}
                 leftSection={<IconArrowsDiff size={15} stroke={1.6} aria-hidden />}
-                onClick={() => setComparing(!isComparing)}
+                onClick={() => setView(isComparing ? 'edit' : 'deployed')}
               >
                 {isComparing ? 'Edit' : 'Compare'}
               </Button>
             )}
-            <Button
-              variant="default"
-              aria-pressed={isAdapting}
-              leftSection={<IconWand size={15} stroke={1.6} aria-hidden />}
-              onClick={() => setAdapting(!isAdapting)}
-            >
-              Adapt
-            </Button>
+            {(canTranslate || translation !== undefined) && (
+              <Button
+                variant="default"
+                aria-pressed={translation && isPanelOpen}
+                loading={translation === undefined && props.translating.isPending}
+                leftSection={<IconWand size={15} stroke={1.6} aria-hidden />}
+                onClick={translation === undefined ? translate : () => setPanelOpen(!isPanelOpen)}
+              >
+                {translation === undefined ? 'Translate' : 'Translation'}
+              </Button>
+            )}
             {isChanged && <DiscardMenu isNew={stack === null} onDiscard={onDiscard} />}
             <DisabledReason
               reason={roleDisabledReason ?? (isNameTouched || stack !== null ? nameError : null)}
             >
-              <Button
-                variant={isAdapting ? 'default' : 'filled'}
-                leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />}
-                onClick={plan}
-              >
+              <Button leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />} onClick={plan}>
                 Review and deploy
               </Button>
             </DisabledReason>
@@ -161,33 +186,19 @@ export function EditStep(props: EditStepProps) {
             </span>
           </div>
         )}
-      {check !== null && !check.fitsSwarm && !isAdapting && (
+      {canTranslate && check !== null && (!check.fitsSwarm || draft.project !== undefined) && (
         <div className={classes.banner} role="status">
           <span>These files were written for a single host. Some settings do not work in Swarm.</span>
-          <Button size="xs" variant="default" onClick={() => setAdapting(true)}>
-            Review required changes
+          <Button size="xs" variant="default" onClick={translate}>
+            Translate for Swarm
           </Button>
         </div>
       )}
-      <UnusedFileNotice source={source} deployed={starting?.source} onChange={updateSource} />
-      {sourceBeforeAdapt !== null && (
-        <div className={classes.banner} role="status">
-          <span>The files were adapted for Swarm.</span>
-          <Button
-            size="xs"
-            variant="default"
-            onClick={() => {
-              updateSource(sourceBeforeAdapt)
-              setSourceBeforeAdapt(null)
-            }}
-          >
-            Undo
-          </Button>
-          <Button size="xs" variant="subtle" onClick={() => setSourceBeforeAdapt(null)}>
-            Keep
-          </Button>
-        </div>
-      )}
+      <UnusedFileNotice
+        source={source}
+        deployed={translation === undefined ? starting?.source : getOriginalSource(draft)}
+        onChange={updateSource}
+      />
       {starting !== null && starting.notes.length > 0 && !isChanged && (
         <div className={classes.banner} role="status">
           {starting.unavailable === undefined ? (
@@ -205,7 +216,7 @@ export function EditStep(props: EditStepProps) {
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}
-      <div className={classes.bench} data-adapting={isAdapting || undefined}>
+      <div className={classes.bench} data-adapting={showsPanel || undefined}>
         <div className={classes.sides}>
           <FilesPanel
             source={source}
@@ -227,6 +238,13 @@ export function EditStep(props: EditStepProps) {
                 source={source}
                 starting={starting}
                 path={path}
+              />
+            ) : view === 'original' && translation !== undefined ? (
+              <SideBySideDiff
+                left={findSourceFile(getOriginalSource(draft), path)?.text ?? ''}
+                right={file?.text ?? ''}
+                leftLabel={`${path} as written`}
+                rightLabel={`${path} for Swarm`}
               />
             ) : file === undefined || file.encoding === 'base64' ? (
               <p className={classes.noText}>
@@ -265,18 +283,13 @@ export function EditStep(props: EditStepProps) {
           )}
           <ProblemsPanel problems={problems} isCurrent={isCurrent && error === null} onShow={showLocation} />
         </div>
-        {isAdapting && (
-          <SwarmAdaptationPanel
-            stack={nameError === null ? (stack ?? draft.name.trim()) : 'stack'}
-            source={source}
-            project={draft.project}
-            onApply={(adapted) => {
-              setSourceBeforeAdapt(source)
-              updateSource(adapted)
-              setAdapting(false)
-            }}
-            onShow={showLocation}
-            onClose={() => setAdapting(false)}
+        {showsPanel && (
+          <TranslationPanel
+            translation={translation}
+            isComparing={view === 'original'}
+            onChoices={(choices) => onDraft({ ...draft, translation: { ...translation, choices } })}
+            onCompare={() => setView(view === 'original' ? 'edit' : 'original')}
+            onRevert={revertTranslation}
           />
         )}
       </div>

@@ -5,7 +5,6 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { Route, Routes, useNavigate } from 'react-router'
 import { useEffect, useEffectEvent } from 'react'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import {
   accessibilityFindings,
   renderCluster,
@@ -40,9 +39,16 @@ function EditorRoutes({ to }: { readonly to: string }) {
   )
 }
 
+const leaveUnchanged = ({ source: files }: { source: unknown }) => ({
+  source: files,
+  adaptations: [],
+  problems: [],
+  name: null,
+})
+
 const renderEditor = (to: string, answers: FakeHandlers = {}) =>
   renderCluster(<EditorRoutes to={to} />, {
-    answers: { ...drafts.answers, 'stacks.check': () => check(), ...answers },
+    answers: { ...drafts.answers, 'stacks.check': () => check(), 'stacks.adapt': leaveUnchanged, ...answers },
   })
 
 const deployed: FakeHandlers = {
@@ -403,91 +409,6 @@ describe('an existing stack', () => {
     expect(dialog.getByRole('textbox', { name: /Path/ })).toHaveValue('db.txt')
     await userEvent.click(dialog.getByRole('button', { name: 'Add file' }))
     expect(await screen.findByRole('textbox', { name: 'db.txt' })).toBeVisible()
-  })
-
-  it('applies the selected Swarm adaptations and can undo them', async () => {
-    const adapted: StackSource = source('services:\n  web:\n    image: adapted\n')
-    const view = renderEditor('/c/c1/stacks/shop/edit', {
-      ...deployed,
-      'stacks.check': () => check({ fitsSwarm: false }),
-      'stacks.adapt': () => ({
-        adaptations: [
-          {
-            id: 'services.web.container_name',
-            service: 'web',
-            key: 'container_name',
-            effect: 'dropped',
-            title: 'container_name is left out',
-            reason: 'Swarm names containers automatically.',
-            hint: '',
-            on: true,
-            switchable: true,
-            ways: [],
-            way: null,
-            text: null,
-            place: null,
-          },
-        ],
-        source: adapted,
-        problems: [],
-      }),
-    })
-    await userEvent.click(await screen.findByRole('button', { name: 'Review required changes' }))
-    const panel = within(await screen.findByRole('complementary', { name: 'Adapt to the swarm' }))
-    expect(await panel.findByText(/Swarm names containers automatically/)).toBeVisible()
-    expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(panel.getByRole('switch', { name: /container_name/ }))
-    await waitFor(() =>
-      expect(view.inputsOf('stacks.adapt').at(-1)).toMatchObject({
-        choices: { 'services.web.container_name': { on: false } },
-      }),
-    )
-    await waitFor(() => expect(panel.getByRole('button', { name: 'Apply 1 change' })).toBeEnabled())
-    await userEvent.click(panel.getByRole('button', { name: 'Apply 1 change' }))
-    expect(await findEditor()).toHaveTextContent('image: adapted')
-    await userEvent.click(screen.getByRole('button', { name: 'Undo' }))
-    expect(await findEditor()).toHaveTextContent('image: nginx:3')
-  })
-
-  it('builds an image under its resolved name and keeps the variable in the file', async () => {
-    const image = 'reg.lab/web:${TAG:-1}'
-    renderEditor('/c/c1/stacks/shop/edit', {
-      ...deployed,
-      'stacks.check': () => check({ fitsSwarm: false }),
-      'stacks.adapt': () => ({
-        adaptations: [
-          {
-            id: 'services.web.build',
-            service: 'web',
-            key: 'build',
-            effect: 'changed',
-            title: `build becomes the image ${image}`,
-            reason: '',
-            hint: '',
-            on: true,
-            switchable: false,
-            ways: [],
-            way: null,
-            text: image,
-            build: {
-              image: 'reg.lab/web:1',
-              context: '.',
-              dockerfile: 'Dockerfile',
-              target: null,
-              args: { TOKEN: '${TOKEN}' },
-            },
-            place: null,
-          },
-        ],
-        source: source(''),
-        problems: [],
-      }),
-    })
-    await userEvent.click(await screen.findByRole('button', { name: 'Review required changes' }))
-    await userEvent.click(await screen.findByRole('button', { name: 'Build reg.lab/web:1…' }))
-    expect(within(await screen.findByRole('dialog')).getByLabelText('Image')).toHaveValue('reg.lab/web:1')
-    expect(screen.getByText(/^Enter a value for TOKEN\. Values from the last deploy/)).toBeVisible()
-    expect(screen.getByLabelText(/^Value: build/)).toHaveValue(image)
   })
 
   it('restores edits in a new window, and deletes the draft if they are undone', async () => {

@@ -7,7 +7,6 @@ import {
   describeUnavailableFiles,
   type GitLocation,
   type StackRevision,
-  type StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
 import { isBeforeTurn } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
@@ -29,6 +28,8 @@ import { replaceDraft } from '../../drafts/replaceDraft.tsx'
 import { isSameSource, stackDraftKey, startDraft, type StackDraft } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorSteps } from './StackEditorSteps.tsx'
 import { startingSourceQuery } from '../../stackDrafts/initialStackSource.ts'
+import { readProjectAgain } from '../../stackDrafts/readProjectAgain.ts'
+import { ProjectOriginNotice } from './ProjectOriginNotice.tsx'
 import classes from './Editor.module.css'
 
 export function StackEditorPage() {
@@ -57,7 +58,7 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
     setDeploying(true)
     await startDraft(
       drafts.open(stackDraftKey(connectionId, name)),
-      { name, source: deployed.source },
+      { name, source: deployed.source, translation: deployed.translation },
       () => void navigate(address.editStack(connectionId, name)),
       operation,
     )
@@ -128,23 +129,27 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     // oxlint-disable-next-line react/exhaustive-deps
     [starting?.version, stack],
   )
-  const currentDraft = state.isLoaded ? (value ?? initialDraft) : null
+  const currentDraft: StackDraft | null = state.isLoaded ? (value ?? initialDraft) : null
   const isOutdated = value?.base !== undefined && starting !== null && value.base !== starting.version
   const showDraft = () => void navigate(address.editStack(connectionId, stack))
-  const wantsNewest = search.get('files') === 'newest'
+  const wantsProject = search.get('files') === 'project'
+  const wantsNewest = wantsProject || search.get('files') === 'newest'
   const [merge, setMerge] = useState<{ from?: GitLocation; choices?: ConflictChoices }>({})
   const latestFilesQuery = useQuery({
-    queryKey: ['c', connectionId, 'newestFiles', stack, merge],
-    queryFn: ({ signal }) => client.stacks.newestFiles({ connectionId, stack, ...merge }, { signal }),
+    queryKey: ['c', connectionId, 'newestFiles', stack, merge, wantsProject],
+    queryFn: async ({ signal }) =>
+      wantsProject
+        ? { ...(await readProjectAgain(client, connectionId, stack, signal)), conflicts: [] }
+        : client.stacks.newestFiles({ connectionId, stack, ...merge }, { signal }),
     enabled: wantsNewest,
     staleTime: 0,
     gcTime: 0,
     refetchOnWindowFocus: false,
     retry: false,
   })
-  // Replaces the draft with the latest files from Git or the template.
-  const replaceFiles = async (source: StackSource) => {
-    await startDraft(draft, { name: stack, source, isUnedited: true }, showDraft)
+  // Replaces the draft with the latest files from Git, the template or the project's folder.
+  const replaceFiles = async ({ source, translation }: Pick<StackDraft, 'source' | 'translation'>) => {
+    await startDraft(draft, { name: stack, source, translation, isUnedited: true }, showDraft)
     setMerge({})
     search.delete('files')
     setSearch(search, { replace: true })
@@ -153,7 +158,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const hasConflicts = conflicts.some(({ id }) => merge.choices?.[id] === undefined)
   useEffect(() => {
     if (wantsNewest && latestFilesQuery.data !== undefined && !hasConflicts)
-      void replaceFiles(latestFilesQuery.data.source)
+      void replaceFiles(latestFilesQuery.data)
     // Run this effect only when newly fetched files arrive.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [latestFilesQuery.data])
@@ -190,7 +195,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               initial={{ url: gitOrigin.url, ref: gitOrigin.ref, path: gitOrigin.path }}
               onSubmit={async (from) => {
                 const latest = await client.stacks.newestFiles({ connectionId, stack, from })
-                if (latest.conflicts.length === 0) return replaceFiles(latest.source)
+                if (latest.conflicts.length === 0) return replaceFiles(latest)
                 setMerge({ from })
                 search.set('files', 'newest')
                 setSearch(search, { replace: true })
@@ -241,13 +246,16 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
                 </span>
               </div>
             )}
+            {currentDraft.translation === undefined && (
+              <ProjectOriginNotice source={currentDraft.source} isPlanning={search.get('step') === 'plan'} />
+            )}
             <DraftNotice state={state} draft={draft} isRestored={state.isRestored} />
           </>
         )
       }
       onDraft={(next) =>
         draft.save(
-          starting !== null && isSameSource(next.source, starting.source)
+          starting !== null && next.translation === undefined && isSameSource(next.source, starting.source)
             ? null
             : { ...next, isUnedited: false },
         )
@@ -259,7 +267,15 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       onDeploy={(operation) => {
         // Edits that the user made after clicking Deploy must outlive the deploy.
         if (value !== null && draft.get().value?.source === value.source)
-          draft.replace({ name: stack, source: value.source, baseBeforeDeploy: value.base }, operation)
+          draft.replace(
+            {
+              name: stack,
+              source: value.source,
+              translation: value.translation,
+              baseBeforeDeploy: value.base,
+            },
+            operation,
+          )
       }}
     />
   )

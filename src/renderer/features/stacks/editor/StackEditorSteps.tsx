@@ -18,9 +18,14 @@ import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
 import type { JumpTarget } from '../../codeEditor/CodeEditor.tsx'
 import { EditStep, type EditStepProps } from './EditStep.tsx'
+import { useTranslation } from './useTranslation.ts'
+import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import classes from './Editor.module.css'
 
-export interface StackEditorStepsProps extends Omit<EditStepProps, 'jump' | 'onJump' | 'onPlan'> {
+export interface StackEditorStepsProps extends Omit<
+  EditStepProps,
+  'translating' | 'jump' | 'onJump' | 'onPlan'
+> {
   /** Why the draft cannot be deployed. */
   readonly blockedReason: string | null
   /** Called with the ID of the operation that deploys the draft. */
@@ -28,7 +33,22 @@ export interface StackEditorStepsProps extends Omit<EditStepProps, 'jump' | 'onJ
 }
 
 export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEditorStepsProps) {
-  const { connectionId, stack, draft, notice, onDraft } = props
+  const { connectionId, stack, draft, onDraft } = props
+  const translating = useTranslation(connectionId, draft, onDraft)
+  const notice = (
+    <>
+      {props.notice}
+      {translating.error !== null && (
+        <div className={classes.attention}>
+          <ErrorNotice
+            title="The files could not be translated."
+            error={translating.error}
+            onRetry={translating.start}
+          />
+        </div>
+      )}
+    </>
+  )
   const [search, setSearch] = useSearchParams()
   const navigate = useNavigate()
   const operations = useOperations()
@@ -46,7 +66,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
   }
   const updateSource = (source: StackSource) => onDraft({ ...draft, source })
   const canPlan = stackName.safeParse(name).success
-  const isPlanning = step === 'plan' && canPlan
+  const isPlanning = step === 'plan' && canPlan && !translating.isPending
   const isDeploying = step === 'deploy' && operationId !== null
   const operation = operations.find((each) => each.id === operationId) ?? null
   return (
@@ -55,6 +75,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
         <EditStep
           {...props}
           notice={isPlanning ? null : notice}
+          translating={translating}
           jump={jump}
           onJump={setJump}
           onPlan={() => goTo({ step: 'plan' })}

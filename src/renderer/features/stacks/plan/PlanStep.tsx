@@ -1,9 +1,10 @@
 // Shows a deploy's problems, then its changes, and lets the user start it.
 import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { useEffect, useState, type ReactNode } from 'react'
+import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { z } from 'zod'
 import { preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { isPlanChanged } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
@@ -31,12 +32,18 @@ import { formatPlural } from '../../../ui/format.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
-import { AutoDeployCheckbox, isWatchable, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
+import {
+  AutoDeployCheckbox,
+  isWatchable,
+  OutdatedHostNotice,
+  useGitAutoDeploy,
+} from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { PlanItems } from './PlanItems.tsx'
 import { PlanStorage } from './PlanStorage.tsx'
+import { StackBuild } from './StackBuild.tsx'
 import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 
 export interface PlanStepProps {
@@ -78,16 +85,21 @@ export function PlanStep(props: PlanStepProps) {
   const [choices, setChoices] = useState<PlanOptions>(
     props.choices ?? { prune: false, resolveImage: 'always' },
   )
+  // Each change of this state requests a new plan.
+  const [build, setBuild] = useState({ attempt: 0, finished: 0, rebuild: false })
+  const startBuild = (rebuild: boolean) => setBuild({ ...build, attempt: build.attempt + 1, rebuild })
+  const source = 'source' in planned ? planned.source : undefined
+  const record = useMemo(() => (source === undefined ? null : readProjectRecord(source)), [source])
   const { plan, isCurrent, error, refetch } = usePlan(
     connectionId,
     stack,
     planned,
-    choices,
+    { ...choices, build, isProject: record !== null },
     props.storageNodes,
   )
   const autoDeploy = useGitAutoDeploy(connectionId, stack)
   const [shouldAutoDeploy, setShouldAutoDeploy] = useState(false)
-  const git = 'source' in planned ? planned.source.git : undefined
+  const git = source?.git
   const canAutoDeploy = git !== undefined && isWatchable(git) && autoDeploy.rule?.on !== true
   const run = useRunActions(connectionId, ([operation]) => {
     if (operation === undefined) return
@@ -111,10 +123,12 @@ export function PlanStep(props: PlanStepProps) {
     run.reset()
     refetch()
   }
+  const needsBuild = plan?.blocked === false && (plan.builds?.length ?? 0) > 0
   const disabledReason =
     blocked ??
     props.blockedReason ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
+    (needsBuild ? 'The images must be built first' : null) ??
     (consent.isMissing ? 'Confirm the risk first' : null)
   const findings = plan?.findings ?? []
   const isHarmful = plan?.blocked === false && (consent.risks.length > 0 || findings.some(preventsStart))
@@ -146,6 +160,15 @@ export function PlanStep(props: PlanStepProps) {
           <PlanError error={error} onRetry={planAgain} onShow={onShow} />
         ) : plan === null ? (
           <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
+        ) : needsBuild ? (
+          <StackBuild
+            key={build.attempt}
+            plan={plan}
+            isCurrent={isCurrent}
+            finishedCount={build.finished}
+            onBuilt={() => setBuild({ ...build, finished: build.finished + 1, rebuild: false })}
+            onRetry={() => startBuild(build.rebuild)}
+          />
         ) : (
           <>
             <PlanFindings
@@ -167,6 +190,9 @@ export function PlanStep(props: PlanStepProps) {
         )}
         {hasExtraServices && pruneCheckbox}
         {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
+        {(shouldAutoDeploy || autoDeploy.rule?.on) && record !== null && (
+          <OutdatedHostNotice connectionId={connectionId} />
+        )}
         <Details>
           <PlanFindings
             title="Notes"
@@ -185,6 +211,13 @@ export function PlanStep(props: PlanStepProps) {
             }}
           />
           {!hasExtraServices && pruneCheckbox}
+          {!needsBuild && Object.keys(record?.builds ?? {}).length > 0 && (
+            <div>
+              <Button size="xs" variant="default" onClick={() => startBuild(true)}>
+                Rebuild with fresh base images
+              </Button>
+            </div>
+          )}
           <CommandLine commands={plan?.commands ?? []} />
         </Details>
       </div>
@@ -215,7 +248,7 @@ export function PlanStep(props: PlanStepProps) {
           )}
         </div>
         <div className={classes.footRow}>
-          {plan !== null && error === null && (
+          {plan !== null && error === null && !needsBuild && (
             <p className={classes.sentence} role="status" aria-label="Plan summary">
               {summarizePlan(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
             </p>
@@ -328,11 +361,11 @@ function usePlan(
   connectionId: string,
   stack: string,
   planned: PlanInput,
-  choices: PlanOptions,
+  options: PlanOptions & { readonly isProject: boolean; readonly build: { readonly rebuild: boolean } },
   storageNodes: StorageChoices | undefined,
 ): PlanState {
   const client = useClient()
-  const { prune, resolveImage, keepImages } = choices
+  const { prune, resolveImage, keepImages, isProject, build } = options
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
@@ -354,6 +387,7 @@ function usePlan(
       keepImages,
       storageNodes,
       lastVolumeCreation,
+      build,
     ],
     queryFn: ({ signal }) =>
       'source' in planned
@@ -366,6 +400,7 @@ function usePlan(
               resolveImage,
               keepImages,
               prepareStorage: true,
+              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild: build.rebuild }),
               replacedProject: planned.project,
               storageNodes,
             },
