@@ -299,7 +299,7 @@ function isProfileEnabled(context: RuleContext, profile: string, members: readon
       choice.way === 'in'
         ? `The profile ${profile} is included: ${services}`
         : `The profile ${profile} is excluded: ${services}`,
-    reason: 'Stacks do not support profiles. Every service in the file is deployed.',
+    reason: 'Its services are deployed only if the profile is included.',
     switchable: false,
     ways: [
       { id: 'out', label: 'Exclude its services' },

@@ -10,6 +10,7 @@ import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { formatPlural, formatBytes } from '../../../ui/format.ts'
+import { withoutOriginalPlace } from '../withoutOriginalPlace.ts'
 import { DriftNotice } from '../DriftNotice.tsx'
 import { SideBySideDiff } from './SideBySideDiff.tsx'
 import { TranslationPanel } from './TranslationPanel.tsx'
@@ -87,7 +88,7 @@ export function EditStep(props: EditStepProps) {
   // Translating stack files a second time would lose their builds.
   const canTranslate =
     translation === undefined && !findSourceFile(source, source.compose[0] ?? '')?.text.includes(PROJECT_KEY)
-  const problems = sortProblems([...(check?.problems ?? []), ...translationProblems], source)
+  const problems = sortProblems([...(check?.problems ?? []).map(withoutOriginalPlace), ...translationProblems], source)
   const nameError = validateName(stack ?? draft.name, allowedStacks)
   const showLocation = (location: ComposeLocation) =>
     onJump({ file: location.file, line: location.line, column: location.column })
@@ -103,6 +104,10 @@ export function EditStep(props: EditStepProps) {
   const translate = () => {
     setPanelOpen(true)
     props.translating.start()
+  }
+  const togglePanel = () => {
+    setPanelOpen(!isPanelOpen)
+    setView('edit')
   }
   const revertTranslation = () => {
     const next = { ...draft, source: getOriginalSource(draft), translation: undefined }
@@ -160,7 +165,7 @@ export function EditStep(props: EditStepProps) {
                 aria-pressed={translation && isPanelOpen}
                 loading={translation === undefined && props.translating.isPending}
                 leftSection={<IconWand size={15} stroke={1.6} aria-hidden />}
-                onClick={translation === undefined ? translate : () => setPanelOpen(!isPanelOpen)}
+                onClick={translation === undefined ? translate : togglePanel}
               >
                 {translation === undefined ? 'Translate' : 'Translation'}
               </Button>
@@ -216,7 +221,7 @@ export function EditStep(props: EditStepProps) {
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}
-      <div className={classes.bench} data-adapting={showsPanel || undefined}>
+      <div className={classes.bench} data-adapting={showsPanel || undefined} data-wide={(view === 'original' && translation?.result.files.length === 1) || undefined}>
         <div className={classes.sides}>
           <FilesPanel
             source={source}
@@ -288,7 +293,10 @@ export function EditStep(props: EditStepProps) {
             translation={translation}
             isComparing={view === 'original'}
             onChoices={(choices) => onDraft({ ...draft, translation: { ...translation, choices } })}
-            onCompare={() => setView(view === 'original' ? 'edit' : 'original')}
+            onCompare={() => {
+setView(view === 'original' ? 'edit' : 'original')
+if (!translation.result.files.some((each) => each.path === path)) setSelectedPath(source.compose[0] ?? '')
+}}
             onRevert={revertTranslation}
           />
         )}

@@ -90,7 +90,7 @@ function AdaptationItem({ adaptation, choice, onChoose }: AdaptationItemProps) {
   const { reason, hint, switchable, ways, effect, service } = adaptation
   const { on, way, text } = { ...adaptation, ...choice }
   const title =
-    service === null || isRefusedService(adaptation) ? adaptation.title : `${service}: ${adaptation.title}`
+    adaptation.id.startsWith(`services.${service}.`) ? `${service}: ${adaptation.title}` : adaptation.title
   const isBlocking = way === 'refuse'
   return (
     <li data-id={adaptation.id}>
@@ -102,7 +102,7 @@ function AdaptationItem({ adaptation, choice, onChoose }: AdaptationItemProps) {
             label={isBlocking ? 'Error' : 'Warning'}
           />
         )}
-        {switchable && ways.length < 2 ? (
+        {switchable && ways.length < 2 && effect !== 'refused' ? (
           <Switch
             label={title}
             checked={on}

@@ -131,6 +131,7 @@ it('shows only decisions and problems, and is named after the project', async ()
   const warning = problem({ severity: 'warning', message: 'The address is in use.' })
   await openFolder({
     'stacks.adapt': (input) => ({ ...adapt(input), name: 'notes', problems: [warning] }),
+    'stacks.check': () => check({ problems: [problem({ path: 'x-swarmdeck', message: 'gpu cannot run.' })] }),
   })
   expect(screen.getByLabelText('Stack name')).toHaveValue('notes')
   await expectText('way: local')
@@ -139,6 +140,9 @@ it('shows only decisions and problems, and is named after the project', async ()
   expect(screen.getByText('restart')).not.toBeVisible()
   expect(screen.getByLabelText('Value: registry')).not.toBeVisible()
   expect(screen.getByLabelText('Problems')).toHaveTextContent('The address is in use.')
+  // Both have lines in the user's file, which the editor does not show.
+  await screen.findByText('gpu cannot run.')
+  expect(screen.getByLabelText('Problems')).not.toHaveTextContent(PATH)
   expect(await accessibilityFindings()).toEqual([])
   press('View changes')
   expect(screen.getByLabelText(`${PATH} as written`)).toHaveTextContent('build: .')

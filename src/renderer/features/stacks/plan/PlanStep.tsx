@@ -39,6 +39,7 @@ import {
   useGitAutoDeploy,
 } from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
+import { withoutOriginalPlace } from '../withoutOriginalPlace.ts'
 import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { PlanItems } from './PlanItems.tsx'
@@ -321,7 +322,7 @@ const problemList = z.object({ problems: z.array(composeProblem) })
 function problemsOf(error: AppErrorData): readonly PlanFinding[] {
   const parsed = problemList.safeParse(error.details)
   if (!parsed.success) return []
-  return parsed.data.problems.map(({ severity, code, message, hint, path, place }) => ({
+  return parsed.data.problems.map(withoutOriginalPlace).map(({ severity, code, message, hint, path, place }) => ({
     severity,
     code,
     message,
