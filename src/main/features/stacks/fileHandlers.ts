@@ -8,6 +8,7 @@ import { withVisibleVariables } from './revisions/viewerSource.ts'
 import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
 import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
+import { withoutBuildNames } from './build/nameBuilds.ts'
 import { mergeStackFiles } from './files/mergeStackFiles.ts'
 import { translateProject } from './files/translateProject.ts'
 import type { StackTools } from './stackTools.ts'
@@ -40,7 +41,8 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
 
       const { source: merged } = await mergeStackFiles(
         (path) => edited.base.files.find((file) => file.path === path),
-        edited.source,
+        // The new choices may change what is built.
+        withoutBuildNames(edited.source),
         result.source,
         { choices: 'theirs', variables: {}, git, signal },
       )

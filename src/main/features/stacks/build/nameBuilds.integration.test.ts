@@ -43,6 +43,12 @@ test('writes the name into the files, where a later plan leaves it', async () =>
   expect(withoutBuildNames(source)).toEqual(translate(upload(files)))
 })
 
+test('a rebuild includes the images that already have a name', async () => {
+  const { source, builds } = await name(upload(files))
+  const again = await nameBuilds(source, { stack: 'Shop.1', git, rebuild: true }, signal)
+  expect(again.builds).toMatchObject([{ image: builds[0]?.image }])
+})
+
 test('named files do not need the variables of their builds', async () => {
   const project = upload({ ...files, ...withBuild('{ context: web, args: ["TOKEN=${TOKEN:?}"] }') })
   expect(loadStack(translate(project)).problems).toMatchObject([{ code: 'compose.variableMissing' }])

@@ -32,6 +32,8 @@ interface NamingOptions {
   readonly git: GitDeps
   /** True only for an admin, because a folder on this computer could hold Swarmdeck's own keys. */
   readonly mayReadFolder?: boolean | undefined
+  /** Also returns the builds of images that already have a name. */
+  readonly rebuild?: boolean | undefined
 }
 
 const MAX_CACHED_COMMITS = 200
@@ -40,10 +42,11 @@ const hashesByCommit = new Map<string, readonly string[]>()
 
 /** Files whose images already have a name are returned unchanged, so an edit or a rollback builds nothing. */
 export async function nameBuilds(
-  source: StackSource,
-  { stack, git, mayReadFolder = false }: NamingOptions,
+  given: StackSource,
+  { stack, git, mayReadFolder = false, rebuild }: NamingOptions,
   signal: AbortSignal,
 ): Promise<{ readonly source: StackSource; readonly builds: readonly ImageBuild[] }> {
+  const source = rebuild ? withoutBuildNames(given) : given
   const record = readProjectRecord(source)
   const unbuilt = record === null ? [] : listImages(source).filter(({ image }) => image === UNBUILT_IMAGE)
   if (record === null || unbuilt.length === 0) return { source, builds: [] }

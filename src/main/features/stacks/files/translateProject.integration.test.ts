@@ -65,7 +65,7 @@ test('a service is built again, and a committed pin replaces the generated one',
   ])
 })
 
-test('a new choice keeps the edits to the translated files', async () => {
+test('a new choice keeps the edits to the translated files, but not the names of built images', async () => {
   const app = await testApp()
   onTestFinished(async () => void (await app.close()))
   const client = localClient(contract, app.handlers, app.context.caller)
@@ -73,7 +73,7 @@ test('a new choice keeps the edits to the translated files', async () => {
     name: 'demo',
     endpoint: { kind: 'demo', nodes: 1, services: 1 },
   })
-  const text = project('image: nginx:1', '  vpn: { image: vpn, privileged: true }\n')
+  const text = project('image: nginx:1', '  vpn: { image: vpn, privileged: true }\n  api: { build: . }\n')
   const request = {
     connectionId,
     stack: 'shop',
@@ -82,14 +82,20 @@ test('a new choice keeps the edits to the translated files', async () => {
   const { source } = await client.stacks.adapt(request)
   const edited = {
     ...source,
-    files: source.files.map((file) => ({ ...file, text: file.text.replace('nginx:1', 'nginx:2') })),
+    files: source.files.map((file) => ({
+      ...file,
+      text: file.text.replace('nginx:1', 'nginx:2').replace(UNBUILT_IMAGE, 'shop_build:0123456789ab'),
+    })),
   }
   const chosen = await client.stacks.adapt({
     ...request,
     edited: { base: source, source: edited },
     choices: { 'services.vpn': { way: 'omit' } },
   })
-  expect(loadStack(chosen.source).check.services).toMatchObject([{ name: 'web', image: 'nginx:2' }])
+  expect(loadStack(chosen.source).check.services).toMatchObject([
+    { name: 'web', image: 'nginx:2' },
+    { name: 'api', image: UNBUILT_IMAGE },
+  ])
 })
 
 test('an operator cannot build from a folder on this computer', async () => {

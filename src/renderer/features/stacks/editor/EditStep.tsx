@@ -88,7 +88,10 @@ export function EditStep(props: EditStepProps) {
   // Translating stack files a second time would lose their builds.
   const canTranslate =
     translation === undefined && !findSourceFile(source, source.compose[0] ?? '')?.text.includes(PROJECT_KEY)
-  const problems = sortProblems([...(check?.problems ?? []).map(withoutOriginalPlace), ...translationProblems], source)
+  const problems = sortProblems(
+    [...(check?.problems ?? []).map(withoutOriginalPlace), ...translationProblems],
+    source,
+  )
   const nameError = validateName(stack ?? draft.name, allowedStacks)
   const showLocation = (location: ComposeLocation) =>
     onJump({ file: location.file, line: location.line, column: location.column })
@@ -221,7 +224,11 @@ export function EditStep(props: EditStepProps) {
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}
-      <div className={classes.bench} data-adapting={showsPanel || undefined} data-wide={(view === 'original' && translation?.result.files.length === 1) || undefined}>
+      <div
+        className={classes.bench}
+        data-adapting={showsPanel || undefined}
+        data-wide={(view === 'original' && translation?.result.files.length === 1) || undefined}
+      >
         <div className={classes.sides}>
           <FilesPanel
             source={source}
@@ -294,9 +301,10 @@ export function EditStep(props: EditStepProps) {
             isComparing={view === 'original'}
             onChoices={(choices) => onDraft({ ...draft, translation: { ...translation, choices } })}
             onCompare={() => {
-setView(view === 'original' ? 'edit' : 'original')
-if (!translation.result.files.some((each) => each.path === path)) setSelectedPath(source.compose[0] ?? '')
-}}
+              setView(view === 'original' ? 'edit' : 'original')
+              if (!translation.result.files.some((each) => each.path === path))
+                setSelectedPath(source.compose[0] ?? '')
+            }}
             onRevert={revertTranslation}
           />
         )}

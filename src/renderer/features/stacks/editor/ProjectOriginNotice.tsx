@@ -23,7 +23,7 @@ export function ProjectOriginNotice({ source, isPlanning }: ProjectOriginNoticeP
     <div className={classes.banner} role="status">
       <span>
         {isFolder
-          ? `These files were translated from ${source.origin?.folder} for an earlier deploy.`
+          ? `Changes in ${source.origin?.folder} since the last deploy are not included.`
           : 'These files were translated from the repository’s Compose project.'}
       </span>
       <DisabledReason reason={isFolder ? adminBlock : roleBlock}>

@@ -58,7 +58,8 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
     setDeploying(true)
     await startDraft(
       drafts.open(stackDraftKey(connectionId, name)),
-      { name, source: deployed.source, translation: deployed.translation },
+      // A conversion cannot be translated again, because its Compose project no longer runs.
+      { name, source: deployed.source, translation: deployed.project ? undefined : deployed.translation },
       () => void navigate(address.editStack(connectionId, name)),
       operation,
     )

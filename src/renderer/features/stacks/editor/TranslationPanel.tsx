@@ -89,8 +89,9 @@ interface AdaptationItemProps {
 function AdaptationItem({ adaptation, choice, onChoose }: AdaptationItemProps) {
   const { reason, hint, switchable, ways, effect, service } = adaptation
   const { on, way, text } = { ...adaptation, ...choice }
-  const title =
-    adaptation.id.startsWith(`services.${service}.`) ? `${service}: ${adaptation.title}` : adaptation.title
+  const title = adaptation.id.startsWith(`services.${service}.`)
+    ? `${service}: ${adaptation.title}`
+    : adaptation.title
   const isBlocking = way === 'refuse'
   return (
     <li data-id={adaptation.id}>

@@ -5,6 +5,8 @@ import { Route, Routes, useNavigate } from 'react-router'
 import { beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { AdaptChoices, Adaptation, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { connection } from '../../../../testing/renderer/apiFixtures.ts'
+import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
 import {
   accessibilityFindings,
@@ -19,6 +21,14 @@ import { StackEditorPage } from './StackEditorPage.tsx'
 
 const PATH = 'docker-compose.yml'
 const project = source('services: { web: { build: . } }')
+const runningProject = {
+  name: 'shop',
+  nodeId: 'n1',
+  hostname: 'node1',
+  constraint: '',
+  folder: '/opt/shop',
+  services: [],
+}
 let drafts = fakeDrafts()
 beforeEach(() => {
   drafts = fakeDrafts()
@@ -78,8 +88,9 @@ function EditorRoutes({ to }: { readonly to: string }) {
   )
 }
 
-const render = (to: string, answers: FakeHandlers = {}) =>
+const render = (to: string, answers: FakeHandlers = {}, snapshot = {}) =>
   renderCluster(<EditorRoutes to={`/c/c1/${to}`} />, {
+    snapshot,
     answers: {
       ...drafts.answers,
       'stacks.check': () => check(),
@@ -90,8 +101,8 @@ const render = (to: string, answers: FakeHandlers = {}) =>
     },
   })
 
-async function openFolder(answers: FakeHandlers = {}) {
-  const view = render('deploy', answers)
+async function openFolder(answers: FakeHandlers = {}, snapshot = {}) {
+  const view = render('deploy', answers, snapshot)
   const field = await screen.findByLabelText('Search or paste')
   fireEvent.change(field, { target: { value: '/srv/shop' } })
   fireEvent.keyDown(field, { key: 'Enter' })
@@ -217,6 +228,26 @@ it('switches between the translation and the files as written, and can bring bac
   await expectText('build: .')
   fireEvent.click(await screen.findByText('Undo'))
   await expectText('# mine')
+})
+
+it.each([
+  ['a project', undefined, true],
+  ['a conversion', runningProject, false],
+])('decides whether %s can change its choices after a deploy', async (_, converted, canChange) => {
+  drafts.set(stackDraftKey('c1', null), { name: 'shop', source: project, project: converted })
+  render('stacks/+new?step=edit', { 'actions.run': () => operation() })
+  fireEvent.click(await screen.findByText('Translate'))
+  await expectText('way: local')
+  press('Review and deploy')
+  await screen.findByLabelText('Plan summary')
+  fireEvent.click(screen.getByRole('button', { name: /^(Deploy|Convert) shop/ }))
+  await waitFor(() => expect(drafts.get(stackDraftKey('c1', 'shop'))).not.toBeNull())
+  expect(JSON.stringify(drafts.get(stackDraftKey('c1', 'shop'))).includes('"translation"')).toBe(canChange)
+})
+
+it('translates under a name that a limited token may use', async () => {
+  await openFolder({}, { connection: connection({ stacks: ['blog'] }) })
+  expect(screen.getByLabelText('Stack name')).toHaveValue('blog')
 })
 
 const deployed = (files: StackSource): FakeHandlers => ({

@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { z } from 'zod'
 import { preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { readProjectRecord, UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { isPlanChanged } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
@@ -125,6 +125,10 @@ export function PlanStep(props: PlanStepProps) {
     refetch()
   }
   const needsBuild = plan?.blocked === false && (plan.builds?.length ?? 0) > 0
+  // Only a commit still has the build inputs of an earlier deploy.
+  const canRebuild =
+    Object.keys(record?.builds ?? {}).length > 0 &&
+    (record?.origin === 'git' || source?.files.some(({ text }) => text.includes(UNBUILT_IMAGE)))
   const disabledReason =
     blocked ??
     props.blockedReason ??
@@ -212,7 +216,7 @@ export function PlanStep(props: PlanStepProps) {
             }}
           />
           {!hasExtraServices && pruneCheckbox}
-          {!needsBuild && Object.keys(record?.builds ?? {}).length > 0 && (
+          {!needsBuild && canRebuild && (
             <div>
               <Button size="xs" variant="default" onClick={() => startBuild(true)}>
                 Rebuild with fresh base images
@@ -322,14 +326,16 @@ const problemList = z.object({ problems: z.array(composeProblem) })
 function problemsOf(error: AppErrorData): readonly PlanFinding[] {
   const parsed = problemList.safeParse(error.details)
   if (!parsed.success) return []
-  return parsed.data.problems.map(withoutOriginalPlace).map(({ severity, code, message, hint, path, place }) => ({
-    severity,
-    code,
-    message,
-    hint,
-    item: path === '' ? null : path,
-    place,
-  }))
+  return parsed.data.problems
+    .map(withoutOriginalPlace)
+    .map(({ severity, code, message, hint, path, place }) => ({
+      severity,
+      code,
+      message,
+      hint,
+      item: path === '' ? null : path,
+      place,
+    }))
 }
 
 interface PlanOptions {

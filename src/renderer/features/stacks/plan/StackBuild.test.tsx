@@ -13,7 +13,8 @@ import {
 import { plan, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
-const project = source('x-swarmdeck: { origin: folder, builds: { web: { context: . } } }')
+const record = (origin: string) => `x-swarmdeck: { origin: ${origin}, builds: { web: { context: . } } }\n`
+const project = source(`${record('folder')}services: { web: { image: swarmdeck.invalid/unbuilt } }`)
 const builds = [{ services: ['web'], image: 'swarmdeck.invalid/shop-web:1', node: 'node1' }]
 const build = (overrides: Partial<Operation>) =>
   operation({ id: 'b1', action: { kind: 'stack.build', stack: 'shop', plan: 'p1' }, ...overrides })
@@ -132,6 +133,15 @@ it('rebuilds with fresh base images, and then plans without that option', async 
   view.emitOperation(build({ state: 'converged' }))
   await findSummary()
   expect(view.actions()).toHaveLength(1)
+})
+
+it.each([
+  ['git', 1],
+  ['folder', 0],
+])('for the deployed files of a %s project, offers %i rebuild', async (origin, count) => {
+  renderBuild({ 'stacks.plan': () => plan() }, planStep({ source: source(record(origin)) }))
+  await findSummary()
+  expect(screen.queryAllByText('Rebuild with fresh base images')).toHaveLength(count)
 })
 
 it.each([

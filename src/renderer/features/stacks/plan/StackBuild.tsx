@@ -11,6 +11,7 @@ import { Panel } from '../../../ui/page/Panel.tsx'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { LogText } from '../../apps/BuildLogPanel.tsx'
 import { OperationSteps } from '../../operations/OperationSteps.tsx'
+import { withoutShownError } from '../../operations/repeatedErrors.ts'
 import { useStopOperation } from '../../operations/useStopOperation.ts'
 
 interface StackBuildProps {
@@ -81,7 +82,7 @@ export function StackBuild({ plan, isCurrent, finishedCount, onBuilt, onRetry }:
         ) : (
           <>
             <OperationSteps operation={operation} shown={error?.message} />
-            <LogText fromEnd lines={toLogLines(operation)} />
+            <LogText fromEnd lines={toLogLines(operation, error?.message)} />
           </>
         )}
       </Panel>
@@ -89,8 +90,11 @@ export function StackBuild({ plan, isCurrent, finishedCount, onBuilt, onRetry }:
   )
 }
 
-const toLogLines = ({ log, startedAt }: Operation) =>
-  log.map(({ at, text }) => ({ at: (Date.parse(at) - Date.parse(startedAt)) / 1000, text }))
+const toLogLines = ({ log, startedAt }: Operation, shownError: string | undefined) =>
+  log.flatMap((line) => {
+    const text = shownError === undefined ? line.text : withoutShownError(line.text, shownError)
+    return text === '' ? [] : { at: (Date.parse(line.at) - Date.parse(startedAt)) / 1000, text }
+  })
 
 function StopButton({ operation }: { readonly operation: Operation }) {
   const { isStopping, stop } = useStopOperation(operation.id)
