@@ -109,6 +109,13 @@ describe.skipIf(!hasLab)('the start order', { timeout: 240_000 }, () => {
     expect(readRuns()).toBe('a b b c d c')
   })
 
+  it('applies nothing after a database that never becomes healthy', async () => {
+    const { detail } = await deploy(app('2.0', 'e', 0, 'false'), 'paused')
+    expect(detail).toMatch(/health check.*Not applied: notes_migrate and notes_web/)
+    expect([readPage(), readRuns()]).toEqual([expect.stringContaining('1.0'), 'a b b c d c'])
+    await deploy(app('1.0', 'c'))
+  })
+
   it('runs no migration after a stop or a reboot', async () => {
     await runToSuccess(lab, { kind: 'stack.stop', stack: name })
     await runToSuccess(lab, { kind: 'stack.start', stack: name })
@@ -118,11 +125,5 @@ describe.skipIf(!hasLab)('the start order', { timeout: 240_000 }, () => {
     await expectSettled(lab, { timeoutMs: 90_000 })
     expect(await stack.changes(app('1.0', 'c'))).toEqual([])
     expect(readRuns()).toBe('a b b c d c')
-  })
-
-  it('applies nothing after a database that never becomes healthy', async () => {
-    const { detail } = await deploy(app('2.0', 'e', 0, 'false'), 'paused')
-    expect(detail).toMatch(/health check.*Not applied: notes_migrate and notes_web/)
-    expect([readPage(), readRuns()]).toEqual([expect.stringContaining('1.0'), 'a b b c d c'])
   })
 })
