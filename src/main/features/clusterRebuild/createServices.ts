@@ -10,6 +10,7 @@ import { constraintsOf, withConstraints } from '../storage/index.ts'
 import { createService } from '../../core/docker/api/services.ts'
 import { journalKey } from './rebuildJournal.ts'
 import type { RebuildTools } from './rebuildTools.ts'
+import { withRestoredImage, type RestoredImages } from './restoreImages.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 
 const idsByName = (objects: LiveSwarm['secrets']) =>
@@ -23,16 +24,22 @@ export function createServiceSteps(
   {
     definition,
     restores,
-  }: { readonly definition: ClusterDefinition; readonly restores: readonly VolumeRestore[] },
+    images,
+  }: {
+    readonly definition: ClusterDefinition
+    readonly restores: readonly VolumeRestore[]
+    readonly images: RestoredImages
+  },
   specs: ReadonlyMap<string, RawSpec>,
   tools: RebuildTools,
 ) {
   const created = new Set<string>()
   let currentSwarm: LiveSwarm | undefined
-  return (unpinned: RawSpec): Step => ({
-    title: `Create ${unpinned.Name}`,
+  return (mapped: RawSpec): Step => ({
+    title: `Create ${mapped.Name}`,
     async *run(steps, signal) {
       yield { detail: '' }
+      const unpinned = withRestoredImage(mapped, images)
       const engine = await steps.engine(signal)
       const { networks, secrets, configs } = (currentSwarm ??= await readLiveSwarm(engine, signal))
       const { Networks: legacyNetworks, ...spec } = specs.get(unpinned.Name) ?? unpinned

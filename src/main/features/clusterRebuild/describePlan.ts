@@ -1,7 +1,9 @@
 // Builds the preview that the user confirms before a cluster or stack is restored.
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
+import { imageOf } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { isTemporary } from '../backups/index.ts'
 import type { DefinitionPlan } from './planClusterRestore.ts'
@@ -80,6 +82,12 @@ export function describePlan(
         'ok',
         'Services whose image is in the backup',
         findNames(({ archive }) => archive),
+      ),
+      ...describeList(
+        'idle',
+        'Services whose built image is not in the backup',
+        findNames(({ spec, archive }) => archive === null && parseBuiltImage(imageOf(spec)) !== null),
+        'If no node has the image, deploy the project again after the restore.',
       ),
       ...describeList(
         'warn',

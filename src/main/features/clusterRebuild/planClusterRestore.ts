@@ -3,6 +3,7 @@
 import type { RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appStateLabels.ts'
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -24,7 +25,7 @@ import { planData } from './planVolumeRestores.ts'
 import { createFolderStep, planHostPaths } from './planHostPaths.ts'
 import { isolateFailures, type RebuildOptions, type RebuildSource } from './rebuildPlan.ts'
 import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
-import { restoreImageStep } from './restoreImages.ts'
+import { restoreBuiltImageSteps, restoreImageStep } from './restoreImages.ts'
 import { planObjects } from './restoreObjects.ts'
 import { planRules, restoreRevisions } from './restoreStacksAndRules.ts'
 import { listBackups, restoreVolumeStep } from './restoreVolumes.ts'
@@ -228,7 +229,8 @@ function createSteps(
   const { definition, live, services, objects, data, secrets } = plan
   const isolate = isolateFailures(failed)
   const specs = new Map(services.map(({ name, spec }) => [name, spec]))
-  const createStep = createServiceSteps({ definition, restores: data.restores }, specs, tools)
+  const images = new Map<string, string>()
+  const createStep = createServiceSteps({ definition, restores: data.restores, images }, specs, tools)
   const read = createBatchReader()
   const checkStep = (spec: RawSpec, isBlocking: boolean, awaitsJob = false): Step => {
     const name = spec.Name
@@ -249,7 +251,7 @@ function createSteps(
     async *run() {
       yield { detail: '' }
       for (const stack of plan.stacks) {
-        await restoreRevisions(stack, { ...plan, specs: plan.pending }, tools.stacks)
+        await restoreRevisions(stack, { ...plan, specs: plan.pending, images }, tools.stacks)
         yield { detail: stack.name, log: await tools.stacks.history.publish(tools.connection.id, stack.name) }
       }
       for (const { app, values } of plan.buildSecrets) await tools.buildSecrets.save(app, values)
@@ -269,6 +271,8 @@ function createSteps(
   )
   return [
     objects.step,
+    // Without its image, a service still gets its data, so that a new build can use it.
+    ...restoreBuiltImageSteps(services, specs, images, tools).map((step) => isolate([], step)),
     recordsStep,
     ...objects.volumes.flatMap(({ name, step }) => {
       const users = services.filter(({ spec }) => mountsOf(spec).some(({ Source }) => Source === name))
@@ -282,6 +286,7 @@ function createSteps(
           ]
     }),
     ...services
+      .filter(({ spec }) => parseBuiltImage(imageOf(spec)) === null)
       .filter(({ spec, archive }) => archive !== null || isApp(labelsOf(spec)))
       .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
     ...plan.paths.allRestores.map((restore) => {

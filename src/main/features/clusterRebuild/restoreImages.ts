@@ -2,16 +2,19 @@
 import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SavedImage } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { PULL_ALLOWANCE_MS } from '../../core/jobs/timeouts.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
-import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, restoreAppImage, withContainer } from '../apps/index.ts'
+import { restoreBuiltImage, withBuiltImage } from '../stacks/index.ts'
 import { tagImage } from '../../core/docker/api/images.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 
@@ -49,6 +52,36 @@ export const restoreImageStep = (
     return { state: 'done', detail: '' }
   },
 })
+
+/** The new reference of each built image that was restored, by its reference in the backup. */
+export type RestoredImages = ReadonlyMap<string, string>
+
+export function withRestoredImage(spec: RawSpec, restored: RestoredImages): RawSpec {
+  const image = restored.get(imageOf(spec))
+  return image === undefined ? spec : rawSpec.parse(withBuiltImage(spec, image))
+}
+
+/** Creates a step for each image that was built for a stack. The steps update `specs` and `restored`. */
+export function restoreBuiltImageSteps(
+  services: readonly ImageRestore[],
+  specs: Map<string, RawSpec>,
+  restored: Map<string, string>,
+  tools: RebuildTools,
+): Step[] {
+  const built = services.filter(({ spec }) => parseBuiltImage(imageOf(spec)) !== null)
+  return [...Map.groupBy(built, ({ spec }) => imageOf(spec))].map(([image, users]) => ({
+    title: `Restore the image of ${formatList(users.map(({ spec }) => spec.Name))}`,
+    async *run(steps, signal) {
+      const archive = users[0]?.archive ?? null
+      const loadArchive =
+        archive && ((node: SwarmNode, tag: string) => loadImage(archive, node, tag, tools, signal))
+      const restore = { specs: users.map(({ spec }) => spec), loadArchive }
+      restored.set(image, yield* restoreBuiltImage(restore, tools, steps, signal))
+      for (const { spec } of users) specs.set(spec.Name, withRestoredImage(spec, restored))
+      return { state: 'done', detail: '' }
+    },
+  }))
+}
 
 async function loadImage(
   { destination, path, imageId }: Archive,

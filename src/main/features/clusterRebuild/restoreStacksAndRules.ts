@@ -10,6 +10,7 @@ import { canonicalizeSpec, digestsOf, serviceFields } from '../services/index.ts
 import { importRevisions, revisionDocument, type StackStores, getSavedVariables } from '../stacks/index.ts'
 import { mapConstraints, mapReference, mapSpec, type NodeMapping } from './nodeMapping.ts'
 import type { RebuildTools } from './rebuildTools.ts'
+import { withRestoredImage, type RestoredImages } from './restoreImages.ts'
 
 type Files = Pick<ReturnType<typeof revisionDocument.parse>['source'], 'files' | 'compose'>
 
@@ -49,7 +50,12 @@ export function mapStackFiles(
   }
 }
 
-function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapping: NodeMapping) {
+function mapRevision(
+  saved: TransferredRevision,
+  specs: readonly RawSpec[],
+  mapping: NodeMapping,
+  images: RestoredImages,
+) {
   const document = revisionDocument.parse(saved.document)
   const { files, variables } = mapStackFiles(document.source, saved.variables, mapping)
   const readDigests = (spec: RawSpec) => digestsOf(serviceFields(canonicalizeSpec(spec, new Map())))
@@ -58,7 +64,10 @@ function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapp
   for (const spec of specs) {
     const deployed = document.digests[spec.Name]
     if (deployed === undefined) continue
-    const [before, after] = [readDigests(spec), readDigests(mapSpec(spec, mapping))]
+    const [before, after] = [
+      readDigests(spec),
+      readDigests(withRestoredImage(mapSpec(spec, mapping), images)),
+    ]
     const fields = Object.keys({ ...before, ...after }).filter((field) => before[field] !== after[field])
     if (fields.some((field) => deployed[field] !== before[field])) continue
     document.digests[spec.Name] = Object.fromEntries([
@@ -66,6 +75,8 @@ function mapRevision(saved: TransferredRevision, specs: readonly RawSpec[], mapp
       ...Object.entries(after).filter(([field]) => fields.includes(field)),
     ])
   }
+  for (const [name, image] of Object.entries(document.images))
+    document.images[name] = images.get(image) ?? image
   const revision = { ...saved.revision, id: randomUUID() }
   return { ...saved, revision, document: { ...document, source: { ...document.source, files } }, variables }
 }
@@ -80,10 +91,16 @@ export async function restoreRevisions(
     swarmId,
     specs,
     mapping,
-  }: { readonly swarmId: string; readonly specs: readonly RawSpec[]; readonly mapping: NodeMapping },
+    images,
+  }: {
+    readonly swarmId: string
+    readonly specs: readonly RawSpec[]
+    readonly mapping: NodeMapping
+    readonly images: RestoredImages
+  },
   stacks: StackStores,
 ): Promise<void> {
-  const mapped = revisions.map((each) => mapRevision(each, specs, mapping))
+  const mapped = revisions.map((each) => mapRevision(each, specs, mapping, images))
   const latest = mapped.at(-1)
   const [current] = stacks.revisions.list(swarmId, name)
   if (current === undefined || latest === undefined) {

@@ -58,6 +58,7 @@ export { revisionDocument, type StoredRevision } from './revisions/revisionTable
 export { createNetwork } from './deploy/applyObjects.ts'
 export { readLiveSwarm, type LiveSwarm } from './plan/readLiveSwarm.ts'
 export { prepareStackFileChange, saveChangedFile } from './fileSync/stackFileChange.ts'
+export { restoreBuiltImage, withBuiltImage } from './build/restoreBuiltImage.ts'
 export { findMigrations, readStartOrder } from './startOrder/readStartOrder.ts'
 export { startStep } from './startStack.ts'
 export { isStoppable, stopStep } from './stopStack.ts'

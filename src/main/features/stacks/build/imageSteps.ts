@@ -109,22 +109,33 @@ async function buildImage(
         hint: 'Try again. If a program keeps writing to the build context, add those files to .dockerignore.',
       })
   })
-  const built = (await listBuiltImages(engine, signal)).find(({ names }) => names.includes(uniqueTag))
-  // The classic image store has a digest only after a push. Without one, the image still runs on this node.
-  if (built?.names.every((name) => !name.startsWith(`${repositoryOf(image)}@`)))
-    await pushToSwarmdeck(
-      host,
-      uniqueTag,
-      new Set(),
-      { registry: await tools.imageRegistry(), log },
-      signal,
-    ).catch((error: unknown) => {
-      if (!(error instanceof AppError && error.code === 'ssh.forwardRefused')) throw error
-    })
+  await ensureDigest(host, uniqueTag, tools, log, signal)
   await tagImage(engine, uniqueTag, signal, { repo: image, about: `image ${image}` })
 }
 
-const createCopyStep = (services: readonly DesiredService[], tools: ActionTools): Step => ({
+/** The classic image store has a digest only after a push. Without one, the image still runs on this node. */
+export async function ensureDigest(
+  host: Host,
+  tag: string,
+  tools: ActionTools,
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const built = (await listBuiltImages(await host.engine(signal), signal)).find(({ names }) =>
+    names.includes(tag),
+  )
+  if (built?.names.every((name) => !name.startsWith(`${repositoryOf(tag)}@`)) !== true) return
+  await pushToSwarmdeck(host, tag, new Set(), { registry: await tools.imageRegistry(), log }, signal).catch(
+    (error: unknown) => {
+      if (!(error instanceof AppError && error.code === 'ssh.forwardRefused')) throw error
+    },
+  )
+}
+
+export const createCopyStep = (
+  services: ReadonlyArray<Pick<DesiredService, 'name' | 'spec' | 'image'>>,
+  tools: ActionTools,
+): Step => ({
   title: 'Copy the images to the nodes',
   async *run(steps, stop) {
     try {

@@ -2,6 +2,7 @@
 // must not run keeps its current spec.
 import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { getPath, numberOf, withPath } from '../../../../shared/util/json.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -61,7 +62,13 @@ export async function planMigrations(
     digests[name] = idle.digests
     desired[index] = {
       ...service,
-      ...(isKept && { lookup: null, reusesImage: false, defersCredentials: false, keepsLogin: true }),
+      ...(isKept && {
+        image: live.labels[STACK_IMAGE_LABEL] ?? service.image,
+        lookup: null,
+        reusesImage: false,
+        defersCredentials: false,
+        keepsLogin: true,
+      }),
       spec: idleSpec,
       changes: idle.changes,
       migration: isRollback || lastRun === 'complete' ? 'skipped' : 'running',

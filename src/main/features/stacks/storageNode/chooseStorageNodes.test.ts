@@ -100,6 +100,11 @@ it.each<[string, Scenario, string, RegExp?]>([
   ['data on a drained node', { volume: { n2: {} }, n2: { availability: 'drain' } }, 'a n2'],
   ['a removed service whose node is down', { removed: { a: onN2 }, n2: { state: 'down' } }, 'a n2'],
   ['a removed service whose volume is gone', { removed: { a: onN2 } }, 'a n3'],
+  [
+    'a pin whose node has lost the built image',
+    { running: { a: { ...a, ...where('node.hostname==n2', 'node.labels.swarmdeck.app.s_build.1==1') } } },
+    'a n2',
+  ],
   ['several copies', { volume: { n1: {}, n2: {} } }, 'a n2', /^n2 and n1 each have data/],
   [
     'data on an excluded node',

@@ -3,6 +3,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { writtenLocalData } from '../../../../shared/model/swarm/service.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { isPinned, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 import type { Json } from '../../../../shared/util/json.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { maxTasksPerNode, replicaCount, summarizeSpec } from '../../services/index.ts'
@@ -35,8 +36,11 @@ export interface StorageGroup {
   readonly lastOn: readonly string[]
 }
 
+/** A node that has lost a built image still has the service's data. */
 export const constraintsOf = (spec: Json | undefined): string[] =>
-  spec === undefined ? [] : ownConstraints(summarizeSpec(spec).constraints)
+  spec === undefined
+    ? []
+    : ownConstraints(summarizeSpec(spec).constraints).filter((each) => !isImageConstraint(each))
 
 function findPinnedNodes(constraints: readonly string[], { nodes }: StorageState): SwarmNode[] {
   if (!isPinned(constraints, nodes)) return []
