@@ -23,6 +23,8 @@ export interface ImageRegistry {
   readonly serve: (socket: Duplex, isSkipped?: (digest: string) => boolean) => void
   /** Returns the sizes of an image's layers and configuration by digest, or null if its manifest is unknown. */
   readonly listBlobs: (manifestDigest: string) => Promise<ReadonlyMap<string, number> | null>
+  /** Returns the digests of an image's layers, from the base up. Empty if its manifest is unknown. */
+  readonly listLayers: (manifestDigest: string) => Promise<readonly string[]>
   readonly hasBlob: (digest: string) => Promise<boolean>
 }
 
@@ -181,9 +183,19 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
     return response.end()
   }
 
+  const readManifest = async (digest: string) =>
+    (await sizeOf(digest)) === null
+      ? undefined
+      : manifest.safeParse(tryParseJson(await readFile(blob(digest), 'utf8'))).data
+
+  /** In an index, the image comes before its attestations. */
+  async function listLayers(digest: string): Promise<string[]> {
+    const { manifests: [first] = [], layers = [] } = (await readManifest(digest)) ?? {}
+    return first === undefined ? layers.map((each) => each.digest) : listLayers(first.digest)
+  }
+
   async function listBlobs(digest: string): Promise<Map<string, number> | null> {
-    if ((await sizeOf(digest)) === null) return null
-    const { data } = manifest.safeParse(tryParseJson(await readFile(blob(digest), 'utf8')))
+    const data = await readManifest(digest)
     if (data === undefined) return null
     const blobs = [...data.layers, ...(data.config === undefined ? [] : [data.config])]
     const sizes = new Map(blobs.map((each) => [each.digest, each.size]))
@@ -202,6 +214,7 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
       server.emit('connection', socket)
     },
     listBlobs,
+    listLayers,
     hasBlob: async (digest) => (await sizeOf(digest)) !== null,
   }
 }

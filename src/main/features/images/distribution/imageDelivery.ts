@@ -18,6 +18,7 @@ import type { ImageRegistry } from '../../../core/store/imageRegistry.ts'
 import { describeRoute, openTransfer } from '../../../core/transfer/transfer.ts'
 import { pushImage } from '../buildStream.ts'
 import { withRegistryTunnel } from './registryTunnel.ts'
+import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
 
 /** A direct copy sends every layer, so a change that is this small goes through Swarmdeck. */
 const SMALL_CHANGE = { shareOfImage: 0.02, bytesPerNode: 128 * 1024 }
@@ -48,6 +49,7 @@ export class ImageDelivery {
   readonly #options: DeliveryOptions
   readonly #digest: string
   readonly #pushLock = new Semaphore(1)
+  #layerIds: Promise<string[]> | undefined
 
   constructor(options: DeliveryOptions) {
     this.#options = options
@@ -80,10 +82,34 @@ export class ImageDelivery {
 
   async #listMissingBlobs(host: Host, blobs: BlobSizes, signal: AbortSignal): Promise<BlobSizes> {
     const { image, registry } = this.#options
+    const engine = await host.engine(signal)
     const missing = new Map(blobs)
-    for (const version of await listImageDigests(await host.engine(signal), signal, repositoryOf(image)))
-      for (const digest of (await registry.listBlobs(digestOf(version)))?.keys() ?? []) missing.delete(digest)
+    const [layers, own] = await Promise.all([
+      registry.listLayers(this.#digest),
+      (this.#layerIds ??= this.#readLayerIds(signal)),
+    ])
+    for (const version of await listImageDigests(engine, signal, repositoryOf(image))) {
+      // The registry lacks the versions that another process has delivered, such as an earlier `swarmdeck up`.
+      const known = await registry.listBlobs(digestOf(version))
+      const other = known === null ? await readLayerIds(engine, version, signal) : []
+      const shared = layers.filter(
+        (_, index) => index < other.length && other.slice(0, index + 1).every((id, at) => id === own[at]),
+      )
+      for (const digest of [...(known?.keys() ?? []), ...shared]) missing.delete(digest)
+    }
     return missing
+  }
+
+  async #readLayerIds(signal: AbortSignal): Promise<string[]> {
+    const { image, sources, tools } = this.#options
+    for (const { id } of sources) {
+      const engine = await tools
+        .nodeHost(id, signal)
+        .then((host) => host.engine(signal))
+        .catch(() => null)
+      if (engine !== null) return readLayerIds(engine, image, signal)
+    }
+    return []
   }
 
   #isSmall(needed: BlobSizes, blobs: BlobSizes): boolean {
@@ -258,6 +284,12 @@ export async function listImageDigests(
 
 const readImage = async (engine: Engine, image: string, signal: AbortSignal) =>
   imageSchema.parse(await inspectImage(engine, image, signal, { noTimeout: true }))
+
+/** Returns the digests of the unpacked layers, which are the same in both image stores. Empty if the image is gone. */
+async function readLayerIds(engine: Engine, image: string, signal: AbortSignal): Promise<string[]> {
+  const found = await inspectImage(engine, image, signal, { noTimeout: true }).catch(() => null)
+  return listOf(getPath(found, 'RootFS', 'Layers')).map(textOf)
+}
 
 /** A loaded image stays unnamed if the pull failed, or if the classic store exported it for the containerd store. */
 async function removeIfUnnamed(host: Host, id: string, signal: AbortSignal): Promise<void> {

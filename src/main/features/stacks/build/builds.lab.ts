@@ -141,7 +141,10 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(await swarmState('notes')).toEqual(before)
 
     project.write(files)
-    await succeed(project.run('up', { env: { GREETING: 'hello' } }))
+    // Each command starts with an empty cache, so it must ask the nodes which layers they have.
+    expect(await succeed(project.run('up', { env: { GREETING: 'hello' } }))).toContain(
+      'Sent a small change to node2',
+    )
     expect(await page('greeting.txt')).toBe('hello')
 
     await pushBase('2.0')

@@ -113,7 +113,10 @@ async function buildImage(
   await tagImage(engine, uniqueTag, signal, { repo: image, about: `image ${image}` })
 }
 
-/** The classic image store has a digest only after a push. Without one, the image still runs on this node. */
+/**
+ * The classic image store has a digest only after a push. With only a tag, Docker would first try to pull the image
+ * from the tunnel's port, which any user of the node can open. The virtual machine of a desktop has no such users.
+ */
 export async function ensureDigest(
   host: Host,
   tag: string,
@@ -125,12 +128,17 @@ export async function ensureDigest(
     names.includes(tag),
   )
   if (built?.names.every((name) => !name.startsWith(`${repositoryOf(tag)}@`)) !== true) return
-  await pushToSwarmdeck(host, tag, new Set(), { registry: await tools.imageRegistry(), log }, signal).catch(
-    (error: unknown) => {
-      if (!(error instanceof AppError && error.code === 'ssh.forwardRefused')) throw error
-    },
-  )
+  if (await isDesktopVm(host, tools, signal)) return
+  await pushToSwarmdeck(host, tag, new Set(), { registry: await tools.imageRegistry(), log }, signal)
 }
+
+const isDesktopVm = async (host: Host, { socket }: ActionTools, signal: AbortSignal): Promise<boolean> =>
+  socket !== null &&
+  host.overSsh !== true &&
+  host.shell(signal).then(
+    () => false,
+    (error: unknown) => error instanceof AppError && error.code === 'host.noShell',
+  )
 
 export const createCopyStep = (
   services: ReadonlyArray<Pick<DesiredService, 'name' | 'spec' | 'image'>>,
