@@ -132,7 +132,7 @@ async function translate(
 
 const formatChoice = ({ id, service, title, ways, way }: Adaptation): string =>
   [
-    service === null ? title : `${service}: ${title}`,
+    service === null || title.startsWith(`${service} `) ? title : `${service}: ${title}`,
     ...ways.flatMap((each) => (each.id === way ? [] : `  --choose ${id}=${each.id}  # ${each.label}`)),
   ].join('\n')
 

@@ -1,6 +1,7 @@
 // Helpers for tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel supports NFS and IPVS.
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { AppDeps } from '../../main/core/deps.ts'
 import { eventually } from './eventually.ts'
@@ -58,6 +59,27 @@ export const isEngine20 = (): boolean => dockerIn(1, 'version', '-f', '{{.Server
 
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
+const listHostKeys = () => [
+  { host: vmAddress, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
+  ...[1, 2, 3].map((node) => ({
+    host: nodeAddress(node),
+    port: 22,
+    key: keyOf(inVm('cat', `/var/tmp/swarm-lab/node${node}/host_key.pub`)),
+  })),
+]
+
+/** Writes the SSH settings with which the command line reaches the nodes. */
+export function writeVmSshConfig(sshFolder: string): void {
+  const config = `Host 10.77.0.*\n  ProxyJump root@${vmAddress}\nHost *\n  IdentityFile ${join(folder, 'id_ed25519')}\n`
+  writeFileSync(join(sshFolder, 'config'), config)
+  writeFileSync(
+    join(sshFolder, 'known_hosts'),
+    listHostKeys()
+      .map(({ host, key }) => `${host} ${key}\n`)
+      .join(''),
+  )
+}
+
 /** Connects to the VM's swarm, with the VM as a jump host. */
 export async function vmApp(deps: Partial<AppDeps> = {}, worksInBackground = false): Promise<LabApp> {
   const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
@@ -68,14 +90,7 @@ export async function vmApp(deps: Partial<AppDeps> = {}, worksInBackground = fal
       ...login,
       jump: [{ host: vmAddress, ...login }],
     }),
-    () => [
-      { host: vmAddress, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
-      ...[1, 2, 3].map((node) => ({
-        host: nodeAddress(node),
-        port: 22,
-        key: keyOf(inVm('cat', `/var/tmp/swarm-lab/node${node}/host_key.pub`)),
-      })),
-    ],
+    listHostKeys,
     worksInBackground,
     deps,
   )

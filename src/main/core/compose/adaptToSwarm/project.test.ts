@@ -427,6 +427,17 @@ it('keeps mounted folders as bind mounts on this computer only', () => {
   ])
 })
 
+it('copies a text file of an unknown kind, and says that it is read-only', () => {
+  const result = translate(services('web: { image: web, volumes: ["./a.rules:/a.rules"] }'), {
+    others: { 'a.rules': 'a' },
+  })
+  expect(result).toMatchObject({
+    questions: ['services.web.volumes./a.rules'],
+    notes: ['note mountReadOnly'],
+  })
+  expect(result.services['web']?.configs).toMatchObject([{ target: '/a.rules' }])
+})
+
 it('names a volume after its files, unless a service can write to it', () => {
   const listVolumes = (page: string, mode: string) => {
     const others = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`site/${index}.html`, page]))

@@ -151,14 +151,17 @@ const isOnlyRead = ({ readOnly, path, target, files, isOneFile }: RelativeBind):
     files.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
 
 function chooseDefaultWay(context: RuleContext, bind: RelativeBind): string {
+  const { asProject, mounted } = context.stack
+  const canUseConfigs = canStoreInSwarm(context, bind.files)
   if (bind.localPath !== null)
-    return bind.isOneFile && !isCode(bind) && canStoreInSwarm(context, bind.files) && isOnlyRead(bind)
-      ? 'configs'
-      : 'bind'
+    return canUseConfigs && bind.isOneFile && !isCode(bind) && isOnlyRead(bind) ? 'configs' : 'bind'
   if (isCode(bind)) return 'out'
-  const previous = context.stack.mounted.get(bind.path)?.way
+  const previous = mounted.get(bind.path)?.way
   if (previous) return previous
-  if (canStoreInSwarm(context, bind.files) && isOnlyRead(bind)) return 'configs'
+  // No node has a project's file, so a read-only copy is better than none.
+  const isTextFile =
+    bind.isOneFile && bind.files[0]?.encoding === 'utf8' && !writableFilePattern.test(bind.path)
+  if (canUseConfigs && (isOnlyRead(bind) || (asProject && isTextFile))) return 'configs'
   return bind.isOneFile || /\.[a-z]{1,5}$/.test(bind.path) ? 'bind' : 'local'
 }
 
@@ -169,7 +172,12 @@ function proposeReplacement(context: RuleContext, item: unknown, bind: RelativeB
   return context.propose({
     key: 'volumes',
     idSuffix: `volumes.${targetOf(item)}`,
-    effect: way === 'out' ? 'dropped' : way === 'configs' || bind.localPath !== null ? 'changed' : 'asked',
+    effect:
+      way === 'out'
+        ? 'dropped'
+        : (way === 'configs' && isOnlyRead(bind)) || bind.localPath !== null
+          ? 'changed'
+          : 'asked',
     title: (selected) => {
       const savedShare = findSavedShare(context, selected.way)
       return `${source} ${savedShare === null ? bindTitle(selected.way, objectsLabel, selected.text) : `becomes a volume on the share ${savedShare.name}`}`
@@ -197,7 +205,10 @@ function proposeReplacement(context: RuleContext, item: unknown, bind: RelativeB
     ],
     way,
     text: bind.localPath ?? '',
-    report: (choice) => (choice.way === 'out' ? ['note', 'mountLeftOut'] : undefined),
+    report: (choice) => {
+      if (choice.way === 'out') return ['note', 'mountLeftOut']
+      return choice.way === 'configs' && !isOnlyRead(bind) ? ['note', 'mountReadOnly'] : undefined
+    },
     textFor: ['nfs', 'cifs', 'bind'],
     at: item,
   })
