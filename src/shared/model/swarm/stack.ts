@@ -212,7 +212,7 @@ export const adaptation = z.object({
    * - `asked`: the user must choose how to adapt it.
    */
   effect: z.enum(['changed', 'dropped', 'refused', 'asked']),
-  /** A summary of the change to the Compose key, such as `build becomes the image shop_web:1`. */
+  /** A summary of the change to the Compose key, such as `Port 80 is no longer published`. */
   title: z.string(),
   reason: z.string(),
   /** Suggested next steps for the user. May be empty. */
@@ -223,24 +223,8 @@ export const adaptation = z.object({
   /** The alternatives that the user can choose from, such as local, NFS or CIFS storage for a volume. */
   ways: z.array(z.object({ id: z.string(), label: z.string() })),
   way: z.string().nullable(),
-  /** Input for the selected alternative, such as an image name. */
+  /** Input for the selected alternative, such as a path on the node. */
   text: z.string().nullable(),
-  /**
-   * Initial values for the image build form, taken from the service's `build` section. Variables are expanded.
-   * `context` is as written in the file.
-   */
-  build: z
-    .object({
-      /** The image name from `text`, normalized for Docker. */
-      image: z.string(),
-      context: z.string(),
-      dockerfile: z.string(),
-      /** The Dockerfile's contents, if they are inlined in the Compose file. */
-      inline: z.string().optional(),
-      target: z.string().nullable(),
-      args: z.record(z.string(), z.string()),
-    })
-    .optional(),
   place: composeLocation.nullable(),
 })
 export type Adaptation = z.infer<typeof adaptation>

@@ -191,7 +191,7 @@ describe('the start order', () => {
     const text = (required: boolean) =>
       services(
         'debug: { image: debug, profiles: [debug] }',
-        `web: { image: web, depends_on: { debug: { condition: service_started, required: ${required} } } }`,
+        `web: { image: web, depends_on: { debug: { condition: service_started, required: ${String(required).toUpperCase()} } } }`,
       )
     expect(translate(text(true)).problems).toMatchObject([
       { severity: 'error', message: 'web depends on debug, which is not in an active profile.' },

@@ -13,12 +13,12 @@ export interface ReferencedFiles {
   readonly mounts: readonly string[]
 }
 
-/** Returns paths as written. Skips absolute paths and paths that contain variables. Never throws. */
+/** Returns paths as written. Skips absolute paths and paths that contain variables other than PWD. Never throws. */
 export function findReferencedFiles(text: string): ReferencedFiles {
   const files = new Set<string>()
   const compose = new Set<string>()
   const mounts = new Set<string>()
-  const root = parseComposeRoot(text)
+  const root = parseComposeRoot(text.replaceAll(/\$(?:\{PWD\}|PWD\b)/g, '.'))
   const add = (to: Set<string>, value: unknown): void => {
     if (typeof value !== 'string' || value === '' || value.includes('$') || value.includes('\0')) return
     if (isAbsoluteLocalPath(value) || value.startsWith('~')) return
@@ -55,7 +55,7 @@ export function findReferencedFiles(text: string): ReferencedFiles {
 /** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */
 export function parseComposeRoot(text: string): Record<string, unknown> {
   try {
-    const { document } = parseYamlDocument(text, { typed: true })
+    const { document } = parseYamlDocument(text.replace(/\r(?!\n)/g, '\n'), { typed: true })
     const value: unknown = document.toJS({ maxAliasCount: 1000 })
     return isRecord(value) ? value : {}
   } catch {

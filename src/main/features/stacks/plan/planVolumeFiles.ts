@@ -95,7 +95,7 @@ const staleVolumeWarning = (volume: string, folder: string): PlanFinding => ({
   severity: 'warning',
   code: 'plan.volumeStale',
   message: `The folder ${folder} has changed, but the volume ${volume} keeps the old files.`,
-  hint: 'If the services only read these files, add “:ro” to the folder’s mounts, and each deploy will update them. If the volume holds their data, it is right to keep it.',
+  hint: 'If the volume holds the services’ data, ignore this. Otherwise, add “:ro” to the folder’s mounts, and confirm once that the volume is left behind. Each deploy will then update the files.',
   item: volume,
   kind: 'volume',
   place: null,

@@ -207,7 +207,8 @@ function proposeReplacement(context: RuleContext, item: unknown, bind: RelativeB
     text: bind.localPath ?? '',
     report: (choice) => {
       if (choice.way === 'out') return ['note', 'mountLeftOut']
-      return choice.way === 'configs' && !isOnlyRead(bind) ? ['note', 'mountReadOnly'] : undefined
+      const mayBeWritten = !bind.readOnly && !(bind.isOneFile && isOnlyRead(bind))
+      return choice.way === 'configs' && mayBeWritten ? ['note', 'mountReadOnly'] : undefined
     },
     textFor: ['nfs', 'cifs', 'bind'],
     at: item,

@@ -64,7 +64,7 @@ export function readDependencies(context: RuleContext): Need[] {
       return {
         ...entry,
         condition: CONDITIONS[read('condition')] ?? 'started',
-        isRequired: read('required') !== 'false',
+        isRequired: !/^(false|no|n|off)$/i.test(read('required')),
       }
     },
   )
