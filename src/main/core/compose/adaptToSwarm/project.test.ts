@@ -364,14 +364,19 @@ it.each([
 })
 
 describe('ports', () => {
-  it('are listed if they are left out', () => {
+  it('are listed if they are left out or lose their address', () => {
     const { notes } = translate(
       services(
-        'web: { image: web, ports: ["80:80", "127.0.0.1:81:81"] }',
+        'web: { image: web, ports: ["80:80", "127.0.0.1:81:81", "10.0.0.1:82:82"] }',
         'db: { image: postgres, ports: ["5432:5432"] }',
       ),
     )
-    expect(notes).toEqual(['warning portLeftOut', 'note portLeftOut', 'note routingMesh'])
+    expect(notes).toEqual([
+      'warning portLeftOut',
+      'warning portAddress',
+      'note portLeftOut',
+      'note routingMesh',
+    ])
   })
 
   it('keep a stored choice if the list changes', () => {

@@ -42,8 +42,18 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
       )
     ).source
     const source = { ...adapted, files: adapted.files.map((file) => ({ ...file, text: edit(file.text) })) }
+    // Otherwise, the plan would replace a removed constraint with its own pin.
+    const storageNodes = { [`${stack}_web`]: null }
     const result = await stacks.plan(
-      { connectionId, stack, source, prune: false, resolveImage: 'always', replacedProject: project },
+      {
+        connectionId,
+        stack,
+        source,
+        prune: false,
+        resolveImage: 'always',
+        replacedProject: project,
+        storageNodes,
+      },
       swarmdeck.context,
     )
     const problems = result.findings.filter(({ severity }) => severity !== 'note')

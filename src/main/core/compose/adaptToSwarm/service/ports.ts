@@ -170,7 +170,8 @@ function proposePortBinding(
         : [everywhere, internalOnly],
     report: ({ on, way }) => {
       if (!on || isWildcardAddress) return undefined
-      if (way === 'inside') return [isDatabase ? 'note' : 'warning', 'portLeftOut']
+      // The plan of a conversion has its own warning.
+      if (way === 'inside') return [isDatabase || context.stack.project ? 'note' : 'warning', 'portLeftOut']
       return isLoopback || isDatabase ? undefined : ['warning', 'portAddress']
     },
     at: item,
