@@ -16,8 +16,8 @@ interface ServiceSteps {
   readonly failed: Set<string>
   /** The specs that `createStep` sends, by name. */
   readonly finalSpecs: Map<string, RawSpec>
-  createStep(mapped: RawSpec): Step
-  checkStep(spec: RawSpec, isBlocking: boolean, awaitsJob?: boolean): Step
+  readonly createStep: (mapped: RawSpec) => Step
+  readonly checkStep: (spec: RawSpec, isBlocking: boolean, awaitsJob?: boolean) => Step
 }
 
 export function orderServiceSteps({

@@ -22,7 +22,10 @@ beforeAll(async () => {
     () => ({ kind: 'local', socket: engine.socketPath }),
     () => [],
   )
-  return () => demo.close().finally(() => engine.close())
+  return async () => {
+    await demo.close()
+    await engine.close()
+  }
 })
 
 function open(stack: string) {
