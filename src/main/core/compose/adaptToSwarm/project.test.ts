@@ -443,6 +443,18 @@ it('copies a text file of an unknown kind, and says that it is read-only', () =>
   expect(result.services['web']?.configs).toMatchObject([{ target: '/a.rules' }])
 })
 
+it('shortens a config’s key to fit a long stack name', () => {
+  const path = 'logstash/pipeline/logstash-nginx.conf'
+  const source = sourceOf({
+    'compose.yml': services(`web: { image: web, volumes: ["./${path}:/a"] }`),
+    [path]: 'a',
+  })
+  const result = adaptStack(source, 'a'.repeat(36), {}, {}, [], {
+    asProject: { origin: 'files', isLocal: false },
+  })
+  expect(loadStack(result.source).check.configs).toEqual(['logstash_nginx_conf'])
+})
+
 it('names a volume after its files, unless a service can write to it', () => {
   const listVolumes = (page: string, mode: string) => {
     const others = Object.fromEntries(Array.from({ length: 21 }, (_, index) => [`site/${index}.html`, page]))

@@ -318,6 +318,8 @@ const withSource = (item: unknown, short: string, source: string): unknown => {
 /** Swarm's size limits for one config or secret. */
 const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const MAX_FILES = 20
+/** For the stack's name and the key together. Docker allows 64, and the rest is for suffixes such as `_2_v12`. */
+const MAX_NAME_CHARS = 55
 
 /**
  * A PEM file can hold a private key (a secret) or a certificate (a config), so its content must be checked.
@@ -352,7 +354,7 @@ function describeFileObjects(files: readonly StackFile[]): string {
 
 /** Declares the file as a config or secret and mounts it at `target`. */
 function mountAsFileObject(context: RuleContext, file: StackFile, target: string): void {
-  const { main } = context.stack
+  const { main, stack, asProject } = context.stack
   const kind = kindOf(file)
   const declarations = ensureMap(main, kind)
   const fileName = file.path.slice(file.path.lastIndexOf('/') + 1)
@@ -361,8 +363,8 @@ function mountAsFileObject(context: RuleContext, file: StackFile, target: string
     return path.endsWith(fileName) && toProjectPath(context, path) === file.path
   })
   const path = rebasePath(file.path, '', foldersOf(context)[1])
-  const name =
-    existing === undefined ? uniqueName(main, kind, nameFromPath(path)) : (textOf(existing.key) ?? '')
+  const key = nameFromPath(path).slice(asProject ? -Math.max(1, MAX_NAME_CHARS - stack.length) : 0)
+  const name = existing === undefined ? uniqueName(main, kind, key) : (textOf(existing.key) ?? '')
   if (existing === undefined) setKey(declarations, name, mapping({ file: plainScalar(path) }))
   const reference = mapping({ source: plainScalar(name), target: plainScalar(target) })
   if (kind === 'secrets') {
