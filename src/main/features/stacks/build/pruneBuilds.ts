@@ -8,7 +8,7 @@ import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { labelKeyOf } from '../../../../shared/swarm/constraintMatch.ts'
-import { constraintsOf } from '../storageNode/storageGroups.ts'
+import { summarizeSpec } from '../../services/index.ts'
 
 const KEPT_REVISIONS = 5
 const TIMEOUT_MS = 20_000
@@ -32,7 +32,7 @@ export async function* withPrunedBuilds(
     ])
     const name = buildRepositoryOf(stack)
     // Swarm would stop a task whose node loses a label that its service requires.
-    const constraints = live.services.flatMap(({ spec }) => constraintsOf(spec))
+    const constraints = live.services.flatMap(({ spec }) => summarizeSpec(spec).constraints)
     const labels = new Set([
       ...[...images].flatMap((image) => parseBuiltImage(image)?.label ?? []),
       ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
