@@ -40,6 +40,11 @@ async function watch(...states: ClusterState[]) {
   return results()
 }
 
+it('does not take a failed build for a problem of its stack', () => {
+  record('stack.build')
+  expect(check()).toEqual([])
+})
+
 it('describes a failure in sentences, until it expires', () => {
   record('stack.deploy')
   record('service.edit', 'rolledBack')

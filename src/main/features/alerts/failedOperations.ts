@@ -45,7 +45,8 @@ interface FailureSources {
 
 export function findFailures(connectionId: string, sources: FailureSources): WorkCheck[] {
   const attempts = listFailures(sources.audit, connectionId).flatMap((entry): WorkCheck | [] => {
-    if (entry.who === RULE_USER) return []
+    // A build changes no service, and the person who waits for it sees the error.
+    if (entry.who === RULE_USER || entry.what === 'stack.build') return []
     if (entry.failure.end === undefined) return describeFailure(entry, sources.operations)
     return entry.failure.end === 'recovered' ? { about: keyOf(entry), state: 'ok' } : []
   })

@@ -98,7 +98,7 @@ export function adaptStack(
       {
         source,
         stack,
-        choices,
+        choices: { ...choices },
         shares,
         lookup,
         substitute,

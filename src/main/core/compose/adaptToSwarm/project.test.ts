@@ -273,11 +273,20 @@ describe('a service that Swarm cannot run', () => {
 
     const omitted = translate(text(setting), { choices: { 'services.app': { way: 'omit' } } })
     expect(Object.keys(omitted.services)).toEqual(['vpn', 'web'])
-    expect(omitted).toMatchObject({ problems: [], builds: {}, notes: ['warning cannotRun'] })
+    expect(omitted).toMatchObject({ problems: [], builds: {}, notes: ['note cannotRun'] })
 
     const accepted = translate(text(setting), { choices: { 'services.app': { way: 'accept' } } })
     expect(accepted.services['app']?.deploy?.replicas).toBeUndefined()
     expect(accepted).toMatchObject({ problems: [], notes: ['warning cannotRun'] })
+  })
+
+  it('is refused again if it needs more than the user accepted', () => {
+    const { source } = translate(text('privileged: true'), { choices: { 'services.app': { way: 'accept' } } })
+    const choices = readProjectRecord(source)?.choices ?? {}
+    expect(translate(text('privileged: true'), { choices }).problems).toEqual([])
+    expect(translate(text('privileged: true, devices: [/dev/a]'), { choices }).problems).toMatchObject([
+      { severity: 'error', message: expect.stringContaining('devices') },
+    ])
   })
 
   it('cannot be accepted with a remote build context', () => {

@@ -1,6 +1,6 @@
 // Finds the nodes that have a stack's built images, and the nodes that need them.
 import { z } from 'zod'
-import { isBuildConstraint, localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { withPath, type Json } from '../../../../shared/util/json.ts'
 import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -141,7 +141,7 @@ export function listEligibleNodes(
 ): SwarmNode[] {
   const eligible = new Set(
     services.flatMap(({ name, spec }) =>
-      findEligibleNodes(name, withPath(spec, CONSTRAINTS, ownConstraints(spec)), nodes),
+      findEligibleNodes(name, withPath(spec, CONSTRAINTS, constraintsOf(spec)), nodes),
     ),
   )
   return nodes.filter((node) => eligible.has(node))
@@ -152,8 +152,5 @@ export function withBuildConstraint(spec: Json, image: string): Json {
   const built = parseBuiltImage(image)
   return built === null
     ? spec
-    : withPath(spec, CONSTRAINTS, [...ownConstraints(spec), `node.labels.${built.label}==1`])
+    : withPath(spec, CONSTRAINTS, [...constraintsOf(spec), `node.labels.${built.label}==1`])
 }
-
-const ownConstraints = (spec: Json): string[] =>
-  constraintsOf(spec).filter((each) => !isBuildConstraint(each))

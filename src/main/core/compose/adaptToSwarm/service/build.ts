@@ -106,6 +106,8 @@ export function adaptBuild(context: RuleContext): void {
     pair.key = plainScalar('image')
   dropEverywhere(context, 'build')
   if (!isBuilt && named !== undefined) return
-  setKey((named ?? context).node, 'image', plainScalar(image))
+  const { node } = named ?? context
+  const comment = isBuilt && node.flow !== true ? ' Swarmdeck builds this image' : null
+  setKey(node, 'image', Object.assign(plainScalar(image), { comment }))
   named?.markChanged()
 }

@@ -40,13 +40,20 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     ...(isRemote ? [REMOTE_CONTEXT] : []),
   ])
   const name = context.service ?? ''
+  const id = `services.${name}`
+  limitConsent(
+    context,
+    id,
+    found.map(({ path }) => path.join('.')),
+  )
   const titles: Record<string, string> = {
     refuse: `${name} cannot be deployed, because it needs ${needs}`,
     omit: `${name} is left out, because it needs ${needs}`,
     accept: `${name} runs without ${needs}`,
   }
   const { way } = (found[0]?.definition ?? context).propose({
-    id: `services.${name}`,
+    id,
+    textFor: [],
     key: found[0]?.path[0] ?? 'build',
     effect: 'refused',
     title: (choice) => titles[choice.way ?? ''] ?? '',
@@ -61,11 +68,21 @@ export function adaptUnrunnable(context: RuleContext): boolean {
       { id: 'omit', label: `Leave ${name} out` },
       ...(isRemote ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
     ],
-    report: (choice) => [choice.way === 'refuse' ? 'error' : 'warning', 'cannotRun'],
+    report: (choice) => [
+      choice.way === 'refuse' ? 'error' : choice.way === 'omit' ? 'note' : 'warning',
+      'cannotRun',
+    ],
     at: found[0]?.at,
   })
   for (const { path } of found) dropEverywhere(context, ...path)
   return way === 'omit'
+}
+
+/** Records which losses the user accepted, so that the stored choice does not cover a device that is added later. */
+function limitConsent({ stack: { choices } }: RuleContext, id: string, keys: readonly string[]): void {
+  const { way, text = keys.join() } = choices[id] ?? {}
+  if (way !== 'accept') return
+  choices[id] = keys.every((key) => text.split(',').includes(key)) ? { way, text } : { way: 'refuse' }
 }
 
 /** Keys with a harmless value, such as `privileged: false`, are removed without a warning. */
