@@ -20,6 +20,8 @@ export interface PreflightContext
   readonly isUnattended: boolean
   /** True if the user reads the warnings before the change. Otherwise, a mere warning needs no request to a node. */
   readonly isPreview?: boolean
+  /** A viewer may preview any change, but must not learn which other paths a node has. */
+  readonly isViewer?: boolean
   /** Returns null if the registry must not be asked. */
   readonly lookUpImage: (image: string) => Promise<ResolvedImage | null>
   /** The ports of the other services. Defaults to the ports in `state`. */

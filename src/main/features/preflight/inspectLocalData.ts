@@ -119,12 +119,13 @@ function explainDoubt(path: string, info: HostPathInfo | undefined): string | nu
  */
 export function createHostPathReader(
   mounts: Mounts,
-  { nodeHost, state, signal }: Pick<PreflightContext, 'nodeHost' | 'state' | 'signal'>,
+  { nodeHost, state, signal, isViewer }: Pick<PreflightContext, 'nodeHost' | 'state' | 'signal' | 'isViewer'>,
 ): NodeReader['readHostPath'] {
   const declared = new Set(mounts.flatMap((mount) => toLocalData(mount).path ?? []))
   const results = new Map<string, Promise<ReadonlyMap<string, HostPathInfo> | null>>()
   const read = async (nodeId: string, paths: readonly string[], withContent = false) => {
     if (state.nodes.get(nodeId)?.state !== 'ready') return null
+    if (isViewer && paths.some((path) => !declared.has(path))) return null
     try {
       const host = await nodeHost(nodeId, withTimeout(signal, CONNECT_TIMEOUT_MS))
       return await inspectHostPaths(host, paths, signal, { withContent })

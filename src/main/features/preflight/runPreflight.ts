@@ -61,6 +61,7 @@ export async function createPreflightContext(
     signal,
     state: await tools.clusterState(signal),
     isUnattended: tools.caller.ruleId !== undefined,
+    isViewer: tools.caller.access?.role === 'viewer',
     lastLocation,
     nodeHost: (nodeId, each) => tools.nodeHost(nodeId, each),
     readVolumes: (names, nodeIds) => tools.findVolumes(names, nodeIds, signal),

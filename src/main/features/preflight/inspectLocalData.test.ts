@@ -1,0 +1,25 @@
+import { expect, test, vi } from 'vitest'
+import { createHostPathReader } from './inspectLocalData.ts'
+
+vi.mock('../../core/hosts/inspectHostPaths.ts', () => ({
+  inspectHostPaths: async (_host: unknown, paths: string[]) =>
+    new Map(paths.map((path) => [path, { kind: 'folder', fileSystem: 'ext4' }])),
+}))
+
+test.each([
+  [true, '/srv/data', true],
+  [true, '/root/.ssh', false],
+  [false, '/root/.ssh', true],
+])('viewer: %s, path: %s, is read: %s', async (isViewer, path, isRead) => {
+  const read = createHostPathReader(
+    [{ Type: 'bind', Source: '/srv/data', Target: '/data', ReadOnly: false }],
+    {
+      nodeHost: async () => ({}) as never,
+      state: { nodes: new Map([['n1', { state: 'ready' }]]) } as never,
+      signal: new AbortController().signal,
+      isViewer,
+    },
+  )
+  expect((await read('n1', path)) !== undefined).toBe(isRead)
+  expect((await read('n1', path, true)) !== undefined).toBe(isRead)
+})
