@@ -89,6 +89,12 @@ test('uses profiles, and an override file only if it is named', async () => {
   expect(await list('-f compose.yaml -f compose.override.yaml')).toEqual(['a_adminer', 'a_web'])
 })
 
+test('includes a profile that an earlier deploy excluded', async () => {
+  const project = create({ 'compose.yaml': web('  tools: { image: nginx, profiles: [debug] }\n') })
+  expect(await project.run('up --choose profiles.debug=out')).toMatchObject({ code: 0 })
+  expect((await project.plan('--profile debug')).services).toContain(`${project.name}_tools`)
+})
+
 test('refuses a service that Swarm cannot run, even with --yes, and keeps the choice for later deploys', async () => {
   const project = create({ 'compose.yaml': web('  zigbee: { image: nginx, devices: [/dev/ttyUSB0] }\n') })
   const refused = await project.run('up --yes')

@@ -36,7 +36,13 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
           nodes.size === 1 &&
           (source.origin !== undefined || caller.via === 'desktop'),
       }
-      const result = translateProject(source, { ...options, choices: { ...stored, ...choices } })
+      // A profile that is named now replaces the stored choice to exclude it.
+      const named = Object.fromEntries(
+        Object.keys(stored ?? {})
+          .filter((id) => source.profiles.some((each) => id === `profiles.${each}`))
+          .map((id) => [id, { way: 'in' }]),
+      )
+      const result = translateProject(source, { ...options, choices: { ...stored, ...named, ...choices } })
       if (edited === undefined) return result
 
       const { source: merged } = await mergeStackFiles(
