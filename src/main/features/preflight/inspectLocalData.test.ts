@@ -1,4 +1,7 @@
 import { expect, test, vi } from 'vitest'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { sampleNode } from '../../../testing/shared/samples.ts'
+import { sampleState } from '../../../testing/state/samples.ts'
 import { createHostPathReader } from './inspectLocalData.ts'
 
 vi.mock('../../core/hosts/inspectHostPaths.ts', () => ({
@@ -14,8 +17,8 @@ test.each([
   const read = createHostPathReader(
     [{ Type: 'bind', Source: '/srv/data', Target: '/data', ReadOnly: false }],
     {
-      nodeHost: async () => ({}) as never,
-      state: { nodes: new Map([['n1', { state: 'ready' }]]) } as never,
+      nodeHost: async () => fakeHost({}),
+      state: sampleState({ nodes: [sampleNode({ id: 'n1' })] }),
       signal: new AbortController().signal,
       isViewer,
     },

@@ -101,7 +101,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(first).toContain('COPY page.txt')
     expect(first).not.toMatch(/Warning|Plan again/)
     expect(await page()).toBe('one')
-    expect(readdirSync(project.folder, { recursive: true }).toSorted()).toEqual([
+    expect(readdirSync(project.folder, { recursive: true, encoding: 'utf8' }).toSorted()).toEqual([
       'compose.yaml',
       'web',
       'web/Dockerfile',

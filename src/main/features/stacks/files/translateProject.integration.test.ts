@@ -1,5 +1,5 @@
 // Merges new commits and new choices into a project's translated files.
-import { expect, onTestFinished, test } from 'vitest'
+import { assert, expect, onTestFinished, test } from 'vitest'
 import type { Role } from '../../../../shared/access/access.ts'
 import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
 import { UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
@@ -24,9 +24,16 @@ async function merge(second: string, { isSquashed = false } = {}) {
   const repository = new TestRepository()
   onTestFinished(() => repository.remove())
   const location = { url: repository.url, ref: '', path: '' }
-  const translate = (committed: GitSource) =>
-    translateProject(committed, { stack: 'shop', choices: {}, env: {}, shares: [], isLocal: false })
-      .source as GitSource
+  const translate = (committed: GitSource): GitSource => {
+    const { source } = translateProject(committed, {
+      stack: 'shop',
+      choices: {},
+      env: {},
+      shares: [],
+      isLocal: false,
+    })
+    return { ...source, git: source.git ?? committed.git }
+  }
   repository.commit('Start', { 'compose.yaml': project('build: .'), Dockerfile: 'FROM scratch' })
   const { source } = await nameBuilds(
     translate((await readRepository(location, git, signal)).source),
@@ -34,7 +41,9 @@ async function merge(second: string, { isSquashed = false } = {}) {
     signal,
   )
   const pins = new Map(['web', 'db'].map((service) => [service, 'node.hostname == node2']))
-  const deployed = addConstraints(source, pins) as GitSource
+  const pinned = addConstraints(source, pins)
+  assert(pinned?.git)
+  const deployed = { ...pinned, git: pinned.git }
   repository.commit('Change', { 'compose.yaml': second })
   if (isSquashed) repository.squash('Squash')
   const options = { stack: 'shop', variables: {}, git, signal, translate, mayDiffer: async () => false }
@@ -59,7 +68,7 @@ test.each([false, true])(
 
 test('a service is built again, and a committed pin replaces the generated one', async () => {
   const pinned = 'build: .\n    deploy: { placement: { constraints: [node.hostname == node3] } }'
-  expect((await merge(project(pinned))).toSorted()).toEqual([
+  expect((await merge(project(pinned))).map(String).toSorted()).toEqual([
     'db, postgres, node.hostname == node2',
     `web, ${UNBUILT_IMAGE}, node.hostname == node3`,
   ])
