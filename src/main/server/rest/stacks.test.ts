@@ -89,6 +89,7 @@ describe('POST /api/swarm/deploy-stack', () => {
       stack: 'shop',
       keepRotatedSecrets: true,
       unreviewed: true,
+      versionObjects: false,
       prune: false,
       resolveImage: 'always',
       source: {
