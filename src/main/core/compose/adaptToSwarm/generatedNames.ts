@@ -38,7 +38,7 @@ export const pathOnNodes = (stack: string, path: string, enteredPath: string): s
  */
 export const folderLabel = 'swarmdeck.folder'
 
-/** The label on such a volume whose value is the digest of the copied files. */
+/** The volume label that holds the digest of the files copied from a project's folder. */
 export const folderDigestLabel = 'swarmdeck.folder-digest'
 
 export const digestFiles = (files: readonly StackFile[]): string =>

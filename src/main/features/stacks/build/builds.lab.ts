@@ -278,7 +278,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(spec).toContain('MODE=edited')
     expect(spec).toContain(`node.hostname==node${node}`)
 
-    // The lock is free during a build, and the rollback is the later request.
+    // A build does not hold the lock, so a rollback during the build wins.
     repository.commit('Build slowly', {
       'web/Dockerfile': `${DOCKERFILE}RUN until wget -qO- http://${lab.net}.2:5000/v2/go-on/tags/list; do sleep 1; done\n`,
     })

@@ -79,7 +79,7 @@ function createBuildStep(build: PlannedBuild, isOneOfSeveral: boolean, tools: Ac
   }
 }
 
-/** The image gets its name last, because a plan takes any image with that name for a complete build. */
+/** Tags the image last, because a plan treats any image with that tag as a finished build. */
 async function buildImage(
   { image, hash, settings, origin, node, pullsBases }: PlannedBuild,
   host: Host,

@@ -12,7 +12,7 @@ import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext
 
 const START_PERIOD = '2m'
 
-/** @param isAwaited true if a dependent waits for the check, in which case Compose allows no slow start either */
+/** @param isAwaited true if a dependent waits for the check. Compose also fails a slow start in that case. */
 export function adaptHealthCheck(context: RuleContext, isAwaited: boolean): void {
   const definitions = definitionsOf(context)
   const owner = definitions.findLast(({ node }) => hasKey(mapIn(node, 'healthcheck'), 'test'))

@@ -47,7 +47,7 @@ export function proposeRegistry(top: RuleContext): void {
 
 /** Empty values are left out. */
 export function writeRecord(root: YAMLMap, { builds, ...literal }: ProjectRecord): void {
-  // The record is interpolated like the rest of the file, which only the builds need.
+  // Variables are substituted in the whole file. Only the builds use them, so escape `$` everywhere else.
   const record = toMap(literal, escapeDollars)
   record.items.push(...toMap({ builds }, String).items)
   dropKey(root, PROJECT_KEY)
