@@ -7,8 +7,8 @@ import { run } from '../processes.ts'
 const INSTALL_SCRIPT = join(import.meta.dirname, 'installPackages.sh')
 
 /**
- * Maps each package to its programs or shared libraries. A package counts as installed if any of these files
- * exists.
+ * Maps each package to its programs, shared libraries or absolute paths. A package counts as installed if any
+ * of these files exists.
  */
 export type RequiredPackages = Readonly<Record<string, readonly string[]>>
 
@@ -22,6 +22,7 @@ export const labPackages: RequiredPackages = {
   'busybox-static': ['busybox'],
   'util-linux': ['nsenter'],
   nginx: ['nginx'],
+  'libnginx-mod-stream': ['/usr/lib/nginx/modules/ngx_stream_module.so'],
   procps: ['pgrep'],
   openssl: ['openssl'],
   sqlite3: ['sqlite3'],
@@ -30,7 +31,7 @@ export const labPackages: RequiredPackages = {
 }
 
 export const vmPackages: RequiredPackages = {
-  debootstrap: ['debootstrap'],
+  ...labPackages,
   e2fsprogs: ['mke2fs'],
   'build-essential': ['gcc'],
 }
@@ -38,7 +39,7 @@ export const vmPackages: RequiredPackages = {
 /** Resolves to null once everything is installed, or to a message that lists the missing packages. */
 export async function installMissing(required: RequiredPackages = labPackages): Promise<string | null> {
   const missing = missingPackages(required, (name) =>
-    /\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name),
+    name.startsWith('/') ? existsSync(name) : /\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name),
   )
   if (missing.length === 0) return null
   const reason = whyNoApt()

@@ -1,0 +1,41 @@
+// The lab cannot pull from Docker Hub, so it gets images made from this computer's programs.
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
+import { pinnedImage } from '../../shared/imageTags.ts'
+
+const scripts = join(import.meta.dirname, '../../../e2e/lab')
+
+/** Runs a command on a host, with the given standard input. */
+export type PipeToHost = (input: Buffer, ...command: string[]) => unknown
+
+export const pipeToLab =
+  ({ folder }: Pick<FreshLab, 'folder'>, node: string): PipeToHost =>
+  (input, ...command) =>
+    execFileSync(join(scripts, 'lab.sh'), ['exec', node, ...command], {
+      input,
+      env: { ...process.env, LAB: folder },
+    })
+
+/** Returns a root file system with BusyBox and the program, as a tar archive. */
+export const packProgram = (program: string, name = program): Buffer =>
+  execFileSync(join(scripts, 'pack-image'), [program, name], { maxBuffer: 2 ** 29 })
+
+export function importImage(
+  pipe: PipeToHost,
+  image: string,
+  archive: Buffer,
+  ...instructions: string[]
+): void {
+  pipe(archive, 'docker', 'import', ...instructions.flatMap((each) => ['-c', each]), '-', image)
+}
+
+export const importNginx = (pipe: PipeToHost): void =>
+  importImage(
+    pipe,
+    pinnedImage('nginx'),
+    packProgram('nginx'),
+    'CMD ["nginx", "-g", "daemon off;"]',
+    'EXPOSE 80',
+    'STOPSIGNAL SIGQUIT',
+  )
