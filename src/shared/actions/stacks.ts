@@ -8,7 +8,7 @@ import { toStackResources } from '../access/stackScope.ts'
 import { isStackStopped, isStopped } from '../model/swarm/stoppedService.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
 import { toComposeCommand } from '../compose/composeCommand.ts'
-import { projectStart } from '../model/swarm/runningProject.ts'
+import { projectStart } from '../model/swarm/projectStart.ts'
 
 const onStack = labelsFor('stack')
 const onProject = labelsFor('project')

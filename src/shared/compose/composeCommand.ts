@@ -1,4 +1,4 @@
-import type { ProjectStart } from '../model/swarm/runningProject.ts'
+import type { ProjectStart } from '../model/swarm/projectStart.ts'
 import { shellLine } from '../text/shellQuote.ts'
 
 /** Runs Compose on a project's own files. If they would start a newer image or an empty volume, stdin overrides that. */

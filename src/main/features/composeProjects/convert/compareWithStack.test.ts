@@ -53,7 +53,7 @@ it.each<[string, Partial<typeof unchanged>, string[]]>([
     imageId: 'sha256:running',
     env: unchanged.plannedEnv,
     ownEnv: unchanged.plannedEnv,
-    bindings: [],
+    ports: [],
     mounts: [{ source: 'blog_data', target: '/data', isWritable: true, isAnonymous: false, ...mount }],
   })
   const Mounts = [{ Type: 'volume', Source: plannedSource, Target: '/data' }]

@@ -13,6 +13,8 @@ import { hasWrittenFiles } from '../../preflight/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { findLocalMounts, type DesiredService } from '../../stacks/index.ts'
 import { listNodeContainers } from '../../storage/index.ts'
+import { comparePorts } from './comparePorts.ts'
+import { finding } from './finding.ts'
 import { readImage, type InspectedContainer, type InspectedProject } from './inspectProject.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 
@@ -24,13 +26,6 @@ interface Context {
   readonly signal: AbortSignal
 }
 type Service = Pick<DesiredService, 'key' | 'name' | 'spec' | 'lookup'>
-
-export const finding = (
-  severity: PlanFinding['severity'],
-  code: string,
-  message: string,
-  hint: string,
-): PlanFinding => ({ severity, code, message, hint, item: null, place: null })
 
 export async function compareWithStack(
   project: InspectedProject,
@@ -51,6 +46,7 @@ export async function compareWithStack(
       ...(await compareMounts(container, service, context)),
       ...(await compareImage(container, service, context)),
       ...compareSettings(container, service),
+      ...comparePorts(container, service),
     ]
     findings.push(...own.map((each) => ({ ...each, item: service.name })))
   }
@@ -122,17 +118,12 @@ async function compareImage(container: InspectedContainer, service: Service, { e
 }
 
 /** Names variables, but never their values. */
-function compareSettings(
-  { env, ownEnv, bindings }: InspectedContainer,
-  { name, spec }: Service,
-): PlanFinding[] {
+function compareSettings({ env, ownEnv }: InspectedContainer, { name, spec }: Service): PlanFinding[] {
   const planned = listIn(spec, 'Env').map(textOf)
   const variables = [
     ...planned.filter((each) => !env.includes(each)),
     ...ownEnv.filter((each) => !planned.includes(each)),
   ].flatMap((each) => /^[^=]+(?==)/.exec(each)?.[0] ?? [])
-  const targets = listOf(getPath(spec, 'EndpointSpec', 'Ports')).map((each) => getPath(each, 'TargetPort'))
-  const dropped = bindings.flatMap(({ published, target }) => (targets.includes(target) ? [] : published))
   const warn = (names: readonly string[], message: string, hint: string) =>
     names.length === 0
       ? []
@@ -142,11 +133,6 @@ function compareSettings(
       variables,
       `${name} will get different values for`,
       'Check the variables and env files. The project may have been started with other values.',
-    ),
-    ...warn(
-      dropped,
-      `${name} will no longer publish port`,
-      'If a program on the server, such as a reverse proxy, connects there, publish the port.',
     ),
   ]
 }

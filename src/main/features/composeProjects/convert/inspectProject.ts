@@ -10,10 +10,12 @@ import { parseImage, toFamiliarImage } from '../../../core/docker/imageReference
 import { orNull } from '../../../core/docker/notFound.ts'
 import { listProjects } from '../listProjects.ts'
 
+const portMap = z.record(z.string(), list(z.object({ HostIp: text, HostPort: text }))).nullish()
 const containerRecord = z.object({
   Image: text,
   Config: z.object({ Image: text, Env: list(z.string()), Labels: labelMap }),
-  HostConfig: z.object({ PortBindings: z.record(z.string(), list(z.object({ HostPort: text }))).nullish() }),
+  HostConfig: z.object({ PortBindings: portMap }),
+  NetworkSettings: z.object({ Ports: portMap }).nullish(),
   Mounts: list(z.object({ Type: text, Name: text, Source: text, Destination: text, RW: flag })),
 })
 const imageRecord = z.object({
@@ -34,7 +36,12 @@ export async function inspectProject(engine: Engine, name: string, signal: Abort
       hint: 'Start the project with Compose, then convert it again.',
     })
   const containers = await Promise.all(
-    project.containers.map(async (each) => ({ ...each, ...(await readDetails(engine, each.id, signal)) })),
+    project.containers.map(async (each) => ({
+      ...each,
+      ...(await readDetails(engine, each.id, signal)),
+      /** Stopped or finished, while other containers of the project run. */
+      isStopped: project.running > 0 && !['running', 'restarting'].includes(each.state),
+    })),
   )
   // Compose records standard input as `-`.
   const files = project.files.filter((path) => path !== '-')
@@ -48,7 +55,13 @@ export async function readImage(engine: Engine, image: string, signal: AbortSign
 
 async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
   const raw = await inspectContainer(engine, id, signal)
-  const { Image: imageId, Config, HostConfig, Mounts } = parseRecord(containerRecord, raw, 'a container')
+  const {
+    Image: imageId,
+    Config,
+    HostConfig,
+    NetworkSettings,
+    Mounts,
+  } = parseRecord(containerRecord, raw, 'a container')
   const image = toFamiliarImage(Config.Image)
   const [running, tagged] = await Promise.all([imageId, image].map((each) => readImage(engine, each, signal)))
   const hasTagMoved = tagged?.Id !== imageId
@@ -67,11 +80,10 @@ async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
     env: Config.Env,
     /** Without the image's defaults. */
     ownEnv: running ? Config.Env.filter((each) => !running.Config?.Env.includes(each)) : [],
-    envFiles: Config.Labels['com.docker.compose.project.environment_file']?.split(',').filter(Boolean) ?? [],
-    bindings: Object.entries(HostConfig.PortBindings ?? {}).map(([port, hosts]) => ({
-      target: parseInt(port, 10),
-      published: hosts.flatMap(({ HostPort }) => HostPort || []),
-    })),
+    envFiles:
+      Config.Labels['com.docker.compose.project.environment_file']?.split(/,(?=\/)/).filter(Boolean) ?? [],
+    labels: Config.Labels,
+    ports: listPorts({ ...HostConfig.PortBindings, ...NetworkSettings?.Ports }),
     mounts: Mounts.filter(({ Type }) => Type === 'bind' || Type === 'volume').map((each) => ({
       source: each.Name || each.Source,
       target: each.Destination,
@@ -81,11 +93,25 @@ async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
   }
 }
 
+/** Docker lists a port on all addresses twice: for IPv4 and for IPv6. */
+function listPorts(bindings: NonNullable<z.infer<typeof portMap>>) {
+  const ports = Object.entries(bindings).flatMap(([port, hosts]) =>
+    hosts.map(({ HostIp, HostPort }) => ({
+      address: ['0.0.0.0', '::'].includes(HostIp) ? '' : HostIp,
+      published: parseInt(HostPort, 10) || 0,
+      target: parseInt(port, 10),
+      protocol: port.split('/')[1] ?? 'tcp',
+    })),
+  )
+  return [...new Map(ports.map((port) => [JSON.stringify(port), port])).values()]
+}
+
 export const describeServices = ({ containers, running }: InspectedProject): RunningProject['services'] =>
-  containers.map(({ service, image, exactImage, mounts, exitCode }) => ({
+  containers.map(({ service, image, exactImage, mounts, exitCode, ports }) => ({
     name: service,
     image,
     exactImage,
     mounts: mounts.map(({ source, target }) => ({ source, target })),
     hasFinished: running > 0 && exitCode === 0,
+    ports,
   }))

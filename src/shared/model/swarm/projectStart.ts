@@ -1,0 +1,23 @@
+// What Compose needs to start a converted project again.
+import { z } from 'zod'
+import { stackName } from './stack.ts'
+
+const text = z.string().max(4096)
+const texts = z.array(text).max(1000)
+const mounts = z.array(z.object({ source: text, target: text })).max(1000)
+
+export const projectStart = z.object({
+  project: stackName,
+  folder: text,
+  files: texts,
+  envFiles: texts,
+  /** `image` is set if the tag has moved to another image. `volumes` are the anonymous volumes. */
+  services: z
+    .array(z.object({ name: text.regex(/^[\w.][\w.-]*$/), image: text.optional(), volumes: mounts }))
+    .max(1000),
+  /** The host paths that the files must mount. */
+  paths: texts,
+  /** The names of the variables that the files do not set. */
+  variables: texts,
+})
+export type ProjectStart = z.infer<typeof projectStart>
