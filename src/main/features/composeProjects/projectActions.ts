@@ -128,7 +128,7 @@ export async function projectDown(
 export const createDownSteps = (
   host: Host,
   cli: ComposeCli,
-  project: ComposeProject,
+  project: Pick<ComposeProject, 'name' | 'folder' | 'files'>,
   volumes: boolean,
 ): Step[] => [
   {

@@ -24,6 +24,7 @@ import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
 export { NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
+export { probeSite } from './probeSite.ts'
 
 const CHECKS_OFF = 'Site checks are off'
 

@@ -67,6 +67,7 @@ export interface ProbeOptions {
   /** Opens the TCP connection. By default, this computer connects directly. */
   readonly connect?: (address: string, port: number, signal: AbortSignal) => Promise<Duplex>
   readonly blocksLoopback?: boolean
+  readonly followsRedirects?: boolean
 }
 
 /** Prefers IPv4, because many networks resolve IPv6 addresses that they cannot reach. */
@@ -90,7 +91,7 @@ export const portOf = ({ port, protocol }: URL): string => port || (protocol ===
 /** Sends a GET without credentials, and follows redirects on the same host. Rejects only if `signal` is aborted. */
 export async function probeSite(
   url: string,
-  { resolve, at, connect, blocksLoopback = false }: ProbeOptions,
+  { resolve, at, connect, blocksLoopback = false, followsRedirects = true }: ProbeOptions,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
   signal.throwIfAborted()
@@ -118,7 +119,7 @@ export async function probeSite(
     if (result.kind !== 'answer')
       return redirects > 0 && 'address' in result ? { ...result, port: portOf(target) } : result
     certificate ??= result.certificate
-    const next = location === undefined ? null : URL.parse(location, target.href)
+    const next = location === undefined || !followsRedirects ? null : URL.parse(location, target.href)
     if (next?.hostname !== target.hostname || !/^https?:$/.test(next.protocol))
       return { ...result, certificate }
     if (redirects === MAX_REDIRECTS) return { ...result, certificate, isRedirectLoop: true }

@@ -11,6 +11,9 @@ import { getProjectNode } from '../projectNode.ts'
 import { compareWithStack } from './compareWithStack.ts'
 import { finding } from './finding.ts'
 import { inspectProject, type InspectedProject } from './inspectProject.ts'
+import { listTargets } from './listTargets.ts'
+import { probeFromNode } from './probeFromNode.ts'
+import { verifyConversion } from './verifyConversion.ts'
 import { findRestartLogin, toRestoreAction } from './restoreProject.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 
@@ -47,7 +50,19 @@ export const prepareConversion =
     ]
     return {
       project: { nodeId, name },
-      steps: createDownSteps(host, cli, project, false),
+      start: ({ services }) => {
+        const { recordStep, verify } = verifyConversion(
+          async (tools, each) =>
+            listTargets(project, services, {
+              engine: await host.engine(each),
+              state: tools.state(),
+              signal: each,
+            }),
+          async (target, each) =>
+            probeFromNode(await (host.clientShell?.(each) ?? host.shell(each)), target, each),
+        )
+        return { steps: [recordStep, ...createDownSteps(host, cli, project, false)], verify }
+      },
       commands: commandLine({ kind: 'compose.down', project: name, volumes: false }),
       undo,
       check: async ({ services, plan }, each) => {

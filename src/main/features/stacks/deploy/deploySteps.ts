@@ -6,6 +6,7 @@ import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
+import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import { watchRemoval } from '../../../core/actions/watchRemoval.ts'
 import {
   watchServiceUpdate,
@@ -229,9 +230,10 @@ export function runDeploySteps(
     },
   })
 
+  const replacement = pendingPlan.replacement?.start(pendingPlan)
   const steps = inPhases([
     ...folders.map((folder) => [createFolderStep(folder)]),
-    ...(pendingPlan.replacement?.steps ?? []).map((step) => [step]),
+    ...(replacement?.steps ?? []).map((step) => [step]),
     replacedServers.map(removeServiceStep),
     replacedServers.map(waitForExitStep),
     networks.map(createNetworkStep),
@@ -271,7 +273,8 @@ export function runDeploySteps(
     describeState: () =>
       `${pendingPlan.replacement ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
   }
-  return confirmSpecs(runSteps(steps, summary, tools, signal), pendingPlan, tools, signal)
+  const updates = withSiteGuard(runSteps(steps, summary, tools, signal), replacement?.verify, signal)
+  return confirmSpecs(updates, pendingPlan, tools, signal)
 }
 
 const waitForExitStep = ({ id, name }: LiveService): Step => ({
