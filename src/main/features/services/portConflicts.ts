@@ -4,34 +4,47 @@ import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
 import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
+import { readRelayedPorts } from '../../../shared/network/portRelay.ts'
 
 export interface PublishedPort {
   readonly service: string
   /** For example, `80/tcp`. */
   readonly port: string
   readonly host: boolean
+  /** Set for a port of the port relay, which Swarm does not know about. */
+  readonly address?: string
 }
 
 /** Docker treats the protocol and publish mode as case-insensitive. */
 const protocolOf = (port: unknown): string => textOf(getPath(port, 'Protocol')).toLowerCase() || 'tcp'
 const isHost = (port: unknown): boolean => textOf(getPath(port, 'PublishMode')).toLowerCase() === 'host'
 
+const listRelayedPorts = (service: string, labels: unknown): PublishedPort[] =>
+  readRelayedPorts(labels).map(({ address, published }) => ({
+    service,
+    port: `${published}/tcp`,
+    host: true,
+    address,
+  }))
+
 export function publishedPorts(service: string, spec: Json): PublishedPort[] {
-  return listOf(getPath(spec, 'EndpointSpec', 'Ports')).flatMap((each) => {
+  const ports = listOf(getPath(spec, 'EndpointSpec', 'Ports')).flatMap((each) => {
     const published = numberOf(getPath(each, 'PublishedPort'))
     if (published === 0) return []
     return [{ service, port: `${published}/${protocolOf(each)}`, host: isHost(each) }]
   })
+  return [...ports, ...listRelayedPorts(service, spec['Labels'])]
 }
 
 export const listPublishedPorts = (
-  services: ReadonlyArray<Pick<Service, 'name' | 'ports'>>,
+  services: ReadonlyArray<Pick<Service, 'name' | 'ports' | 'labels'>>,
 ): PublishedPort[] =>
-  services.flatMap(({ name, ports }) =>
-    ports.flatMap(({ published, protocol, mode }) =>
+  services.flatMap(({ name, ports, labels }) => [
+    ...ports.flatMap(({ published, protocol, mode }) =>
       published === null ? [] : { service: name, port: `${published}/${protocol}`, host: mode === 'host' },
     ),
-  )
+    ...listRelayedPorts(name, labels),
+  ])
 
 /**
  * Returns the ingress ports that Docker assigned automatically (usually 30000 and up). A service keeps

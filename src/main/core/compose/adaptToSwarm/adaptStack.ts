@@ -41,6 +41,8 @@ import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
 import { adaptOverride, proposeRegistry, writeRecord } from './topLevel/project.ts'
 import { keepRunningProject } from './service/runningProject.ts'
+import { keepRunningPorts } from './service/runningPorts.ts'
+import { addPortRelay } from './topLevel/portRelay.ts'
 
 export interface AdaptResult {
   readonly adaptations: Adaptation[]
@@ -116,6 +118,7 @@ export function adaptStack(
         runOnce: new Set(),
         networkSharers: new Map(),
         builds: new Map(),
+        relayedPorts: [],
         writablePaths: new Set(),
         mounted: new Map(),
         keepsDatabasePorts,
@@ -169,6 +172,7 @@ function adaptFiles(stack: AdaptContext, variables: Record<string, string>): voi
     adaptService,
   ])
     for (const definition of remaining) rule(definition)
+  if (stack.project) for (const service of listServices()) keepRunningPorts(service)
   if (stack.asProject) adaptEndpoints(listServices())
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
@@ -177,6 +181,7 @@ function adaptFiles(stack: AdaptContext, variables: Record<string, string>): voi
   if (!stack.isChanged) return
   for (const definition of remaining) proposeRestartPolicy(definition)
   writeBackServices(definitions, removed)
+  addPortRelay(stack)
   if (files[0] !== undefined) recordProject(files[0], variables)
   for (const { file } of files)
     stack.files.set(file.path, { path: file.path, text: file.text(), encoding: 'utf8' })
@@ -288,7 +293,7 @@ function isProfileEnabled(context: RuleContext, profile: string, members: readon
   const fromVariable = asProject ? expandVariables(context, '$COMPOSE_PROFILES').split(/\s*,\s*/) : []
   const profiles = source.profiles.length > 0 ? source.profiles : fromVariable
   const services = members.join(', ')
-  const isRunning = members.every((member) =>
+  const isRunning = members.some((member) =>
     context.stack.project?.services.some(({ name }) => name === member),
   )
   const { way } = context.propose({

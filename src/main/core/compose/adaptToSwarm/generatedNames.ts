@@ -17,7 +17,7 @@ export const nameFromPath = (path: string): string =>
 /** Appends a number if the name is taken. */
 export function uniqueName(
   root: YAMLMap,
-  kind: 'volumes' | 'configs' | 'secrets' | 'networks',
+  kind: 'volumes' | 'configs' | 'secrets' | 'networks' | 'services',
   name: string,
 ): string {
   const existing = mapIn(root, kind)

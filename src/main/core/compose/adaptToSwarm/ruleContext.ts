@@ -9,6 +9,7 @@ import type {
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
 import type { ProjectBuild, ProjectNote, ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import type { RelayedPort } from '../../../../shared/network/portRelay.ts'
 import type { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
@@ -87,6 +88,7 @@ export interface AdaptContext {
   /** Maps a service to the services that share its network namespace. */
   readonly networkSharers: Map<string, ReadonlySet<string>>
   readonly builds: Map<string, ProjectBuild>
+  readonly relayedPorts: RelayedPort[]
   /** The project paths that a service mounts with write access. */
   readonly writablePaths: Set<string>
   /**

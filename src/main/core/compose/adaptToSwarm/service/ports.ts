@@ -20,12 +20,21 @@ import {
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
+import { isLoopbackAddress, isWildcardAddress } from '../../../../../shared/network/portRelay.ts'
+import type { ComposePort } from '../../composeFile.ts'
+import { parsePorts } from '../../load/serviceAttachments.ts'
 
+/** The relay's configuration must fit in an environment variable. */
+const MAX_RELAYED_RANGE = 100
 const BROKER_IMAGES =
   /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 
-const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
-const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
+export const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
+export const relayOption = (address: string) => ({
+  id: 'relay',
+  label: `Keep it on ${address}, through a relay`,
+})
+export const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
 const databaseReason = `If the port is published, ${lowerFirst(DATABASE_PORT_RISK)}`
 
 /**
@@ -37,19 +46,57 @@ const colon = /:(?![^{]*\})(?![^[]*\])/
 const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
 
 /** Identifies a port by its mapping as written, such as `ports.8080:80`. */
-function portId(item: unknown): string {
+export function portId(item: unknown): string {
   if (!isMap(item)) return `ports.${textOf(item) ?? ''}`
   const protocol = textIn(item, 'protocol')
   return `ports.${['host_ip', 'published', 'target'].flatMap((key) => textIn(item, key) ?? []).join(':')}${protocol ? `/${protocol}` : ''}`
 }
 
+/** One entry of `ports`. */
+export interface Binding {
+  /** The entry in short syntax, with its variables. */
+  readonly text: string
+  readonly segments: readonly string[]
+  /** Empty for all addresses. */
+  readonly address: string
+  readonly ports: readonly ComposePort[]
+}
+
+/** Returns null if the entry is invalid. */
+export function readBinding(context: RuleContext, item: unknown): Binding | null {
+  const field = (key: string) => textIn(isMap(item) ? item : null, key) ?? ''
+  const text =
+    textOf(item) ??
+    `${field('host_ip')}:${field('published')}:${field('target')}/${field('protocol')}`.replace(
+      /^::?(?=[^:]*:?[^:]*$)|\/$/g,
+      '',
+    )
+  // Unlike a stack file, Compose accepts an IPv6 address without brackets.
+  const parsed = parsePorts(expandVariables(context, text).replace(/^\w*:[\w:]+(?=:[^:]*:[^:]*$)/, '[$&]'))
+  if ('problem' in parsed) return null
+  return { text, segments: text.split(colon), address: parsed.address ?? '', ports: parsed.ports }
+}
+
+/** nginx cannot return a UDP response through a Unix socket. */
+export const canRelay = ({ address, ports }: Binding): boolean =>
+  address !== '' &&
+  ports.length <= MAX_RELAYED_RANGE &&
+  ports.every(({ protocol, published }) => protocol === 'tcp' && published !== 0)
+
+export function relay({ stack, service }: RuleContext, { address, ports }: Binding): void {
+  for (const { published, target } of ports)
+    stack.relayedPorts.push({ address, published, service: service ?? '', target })
+}
+
 /** Returns the adapted port, or an empty list if it is removed. */
 export function adaptPort(context: RuleContext, item: unknown): readonly unknown[] {
+  // See `keepRunningPorts`.
+  if (context.stack.project) return [item]
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
     if (hasKey(item, 'host_ip')) {
       const { way } = proposePortBinding(context, item, address ?? '', textIn(item, 'target') ?? '', false)
-      if (way === 'inside') return []
+      if (way === 'inside' || way === 'relay') return []
       dropKey(item, 'host_ip')
     } else if (proposePrivatePort(context, item, textIn(item, 'target') ?? '')) return []
     for (const key of ['name', 'app_protocol']) {
@@ -97,7 +144,7 @@ export function adaptPort(context: RuleContext, item: unknown): readonly unknown
   const [address = '', published = '', target = ''] = segments
   const { on, way } = proposePortBinding(context, item, address, target, true)
   if (!on) return [item]
-  if (way === 'inside') return []
+  if (way === 'inside' || way === 'relay') return []
   if (isScalar(item)) item.value = published === '' ? target : `${published}:${target}`
   return [item]
 }
@@ -142,40 +189,46 @@ function proposePortBinding(
   switchable: boolean,
 ) {
   const address = expandVariables(context, raw)
-  const isLoopback = /^(127\.|\[?::1\]?$|localhost)/.test(address)
+  const isLoopback = isLoopbackAddress(address)
   const isDatabase = isDatabaseTarget(context, target)
-  const isWildcardAddress = !isDatabase && ['', '0.0.0.0', '::', '[::]'].includes(address)
-  return context.propose({
+  const isPublic = !isDatabase && isWildcardAddress(address)
+  // A project's relay runs on every node, so it can listen only on an address that they all have.
+  const binding = context.stack.asProject && isLoopback ? readBinding(context, item) : null
+  const relayOptions = binding && canRelay(binding) ? [relayOption(address)] : []
+  const choice = context.propose({
     key: 'ports',
     idSuffix: portId(item),
-    effect: isWildcardAddress ? 'changed' : 'asked',
+    effect: isPublic ? 'changed' : 'asked',
     title: ({ way }) =>
       way === 'inside'
         ? `Port ${target} is no longer published`
-        : `Port ${target} is published on every node instead of on ${address === '' ? 'a single host' : address}`,
-    reason: isWildcardAddress
+        : way === 'relay'
+          ? `Port ${target} is relayed from ${address} on every node`
+          : `Port ${target} is published on every node instead of on ${address === '' ? 'a single host' : address}`,
+    reason: isPublic
       ? 'Swarm always publishes ports on all addresses.'
       : isLoopback
         ? `The port was bound to ${address}, so only the host itself could reach it. Swarm would expose it to anyone who can reach a node.`
         : `Swarm cannot publish a port on a specific address.${isDatabase ? ` ${databaseReason}` : ''}`,
     hint:
       isLoopback && !isDatabase
-        ? 'Services on the same network can connect without a published port. For external access, use a reverse proxy.'
+        ? `Services on the same network can connect without a published port. ${relayOptions.length > 0 ? 'Programs on the node, such as a reverse proxy, need the relay.' : 'For external access, use a reverse proxy.'}`
         : '',
     switchable,
-    ways: isWildcardAddress
+    ways: isPublic
       ? []
       : isLoopback || isDatabase
-        ? [internalOnly, everywhere]
+        ? [internalOnly, ...relayOptions, everywhere]
         : [everywhere, internalOnly],
     report: ({ on, way }) => {
-      if (!on || isWildcardAddress) return undefined
-      // The plan of a conversion has its own warning.
-      if (way === 'inside') return [isDatabase || context.stack.project ? 'note' : 'warning', 'portLeftOut']
+      if (!on || isPublic) return undefined
+      if (way === 'inside') return [isDatabase ? 'note' : 'warning', 'portLeftOut']
       return isLoopback || isDatabase ? undefined : ['warning', 'portAddress']
     },
     at: item,
   })
+  if (binding && choice.on && choice.way === 'relay') relay(context, binding)
+  return choice
 }
 
 const usesMesh = (context: RuleContext): boolean =>

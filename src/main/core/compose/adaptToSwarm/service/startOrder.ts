@@ -162,7 +162,7 @@ function adaptMigration(context: RuleContext): void {
   )
 }
 
-function setServiceLabel(node: YAMLMap, key: string, value: string): void {
+export function setServiceLabel(node: YAMLMap, key: string, value: string): void {
   const labels = valueOf(mapIn(node, 'deploy'), 'labels')
   if (isSeq(labels)) labels.items.push(quoted(`${key}=${value}`))
   else setKey(ensureMap(node, 'deploy', 'labels'), key, quoted(value))

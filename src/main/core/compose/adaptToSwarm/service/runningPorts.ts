@@ -1,0 +1,163 @@
+// Keeps the ports of a running Compose project as they are: in host mode, or on their address through the port relay.
+import { isMap, type YAMLMap } from 'yaml'
+import {
+  CHANGED_PORTS_LABEL,
+  isLoopbackAddress,
+  isWildcardAddress,
+} from '../../../../../shared/network/portRelay.ts'
+import {
+  dropKey,
+  list,
+  mapIn,
+  mapping,
+  plainScalar,
+  seqIn,
+  setKey,
+  textIn,
+} from '../../../../../shared/yaml/yamlNodes.ts'
+import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import {
+  canRelay,
+  everywhere,
+  internalOnly,
+  portId,
+  readBinding,
+  relay,
+  relayOption,
+  type Binding,
+} from './ports.ts'
+import { setServiceLabel } from './startOrder.ts'
+
+export function keepRunningPorts(service: RuleContext): void {
+  const definitions = definitionsOf(service)
+  const last = definitions.at(-1) ?? service
+  const adapted = list([])
+  const [seen, changed] = [new Set<string>(), new Set<string>()]
+  for (const context of definitions)
+    for (const item of seqIn(context.node, 'ports')?.items ?? []) {
+      const written = readBinding(context, item)
+      // The loader reports an invalid port.
+      if (written === null) {
+        adapted.items.push(item)
+        continue
+      }
+      const binding = withRunningPort(context, written)
+      const way = proposeBinding(context, item, binding)
+      if (way === 'relay') relay(context, binding)
+      if (way === 'host' && binding.ports.some(({ published }) => published !== 0)) stopFirst(service)
+      for (const port of binding.ports) {
+        if (way === everywhere.id || way === internalOnly.id) changed.add(`${port.target}/${port.protocol}`)
+        if ((way !== 'host' && way !== everywhere.id) || seen.has(JSON.stringify(port))) continue
+        seen.add(JSON.stringify(port))
+        adapted.items.push(toLongSyntax(context, binding, port, way === 'host' ? 'host' : 'ingress'))
+      }
+    }
+  // Only the last file may list ports, because Docker's merge would keep just one of 53/tcp and 53/udp.
+  for (const { node } of definitions.slice(0, -1)) dropKey(node, 'ports')
+  if (adapted.items.length > 0) setKey(last.node, 'ports', adapted)
+  else dropEverywhere(service, 'ports')
+  if (changed.size > 0) setServiceLabel(last.node, CHANGED_PORTS_LABEL, [...changed].join(','))
+  if (adapted.items.length + changed.size > 0) last.markChanged()
+}
+
+/** Whether Compose picks one free port of a range for each container, as in `8000-8005:80`. */
+const isPool = ({ ports: [first, second] }: Binding): boolean => first?.target === second?.target
+
+/**
+ * Takes the port that Compose picked from a range, or at random for the relay. A random public port stays random,
+ * because another container can get its number after a reboot.
+ */
+function withRunningPort({ stack, service }: RuleContext, binding: Binding): Binding {
+  const { address, ports } = binding
+  const containers = stack.project?.services.filter(({ name }) => name === service) ?? []
+  const running = containers
+    .flatMap((each) => each.ports ?? [])
+    .filter((each) => (address === '' ? isWildcardAddress(each.address) : each.address === address))
+  const used = ports.flatMap((port) =>
+    running
+      .filter(({ target, protocol }) => target === port.target && protocol === port.protocol)
+      .filter(({ published }) => published === port.published || (port.published === 0 && address !== ''))
+      .map(({ published }) => [published, { ...port, published }] as const),
+  )
+  if (!isPool(binding) && ports[0]?.published !== 0) return binding
+  if (used.length > 0) return { ...binding, ports: [...new Map(used).values()] }
+  return isPool(binding) ? { ...binding, ports: ports.slice(0, containers.length || 1) } : binding
+}
+
+function proposeBinding(context: RuleContext, item: unknown, binding: Binding): string | null {
+  const { address, text } = binding
+  const hostname = context.stack.project?.hostname
+  const [option, outcome, reason] = canRelay(binding)
+    ? [
+        relayOption(address),
+        `stays on ${address}, through a relay`,
+        'Swarm cannot publish a port on one address, so two small nginx services forward it.',
+      ]
+    : address === '' && !isPool(binding)
+      ? [
+          { id: 'host', label: `Publish on ${hostname} (host mode)` },
+          `stays on ${hostname}, in host mode`,
+          'The routing mesh would hide clients’ addresses, and open the port on every node.',
+        ]
+      : [
+          { id: 'undecided', label: 'Do not convert yet' },
+          'cannot stay as it is',
+          address === ''
+            ? 'Swarm cannot give each replica its own port from a range.'
+            : 'Swarm cannot publish a port on one address, and the relay forwards only fixed TCP ports, up to 100 in a range.',
+        ]
+  const hidesClients = option.id === 'relay' && !isLoopbackAddress(address)
+  return context.propose({
+    key: 'ports',
+    idSuffix: portId(item),
+    effect: option.id === 'undecided' || hidesClients ? 'asked' : 'changed',
+    title: ({ way }) =>
+      `Port ${expandVariables(context, text)} ${way === option.id ? outcome : way === everywhere.id ? 'is published on every node' : 'is no longer published'}`,
+    reason,
+    hint: ({ way }) =>
+      way === everywhere.id
+        ? 'Anyone who can reach a node can connect, even if ufw blocks the port.'
+        : way === 'relay' && hidesClients
+          ? 'The service will not see its clients’ addresses, and the node’s firewall must allow the port.'
+          : '',
+    switchable: false,
+    ways: [option, everywhere, internalOnly],
+    report: ({ way }) => (way === 'relay' && hidesClients ? ['warning', 'portAddress'] : undefined),
+    at: item,
+  }).way
+}
+
+/** Keeps a variable that holds the whole port number. */
+function toLongSyntax(
+  context: RuleContext,
+  { segments }: Binding,
+  port: Binding['ports'][number],
+  mode: string,
+): YAMLMap {
+  const toScalar = (value: number, written = '') =>
+    plainScalar(expandVariables(context, written) === String(value) ? written : String(value))
+  return mapping({
+    target: toScalar(port.target, segments.at(-1)?.replace(/\/\w+$/, '')),
+    ...(port.published !== 0 && { published: toScalar(port.published, segments.at(-2)) }),
+    protocol: plainScalar(port.protocol),
+    mode: plainScalar(mode),
+  })
+}
+
+function stopFirst(service: RuleContext): void {
+  for (const context of definitionsOf(service))
+    for (const key of ['update_config', 'rollback_config']) {
+      const config = mapIn(context.node, 'deploy', key)
+      if (!isMap(config) || expandVariables(context, textIn(config, 'order') ?? '') !== 'start-first')
+        continue
+      context.propose({
+        key: 'deploy',
+        idSuffix: `deploy.${key}.order`,
+        effect: 'changed',
+        title: `${key}.order becomes stop-first`,
+        reason: 'A new task cannot start while the old task holds the port.',
+        switchable: false,
+      })
+      setKey(config, 'order', plainScalar('stop-first'))
+    }
+}
