@@ -101,23 +101,3 @@ const formatPorts = (ports: readonly Port[]): string =>
     }),
     5,
   )
-
-export function comparePorts(
-  { ports }: InspectedContainer,
-  { name, spec }: Pick<DesiredService, 'name' | 'spec'>,
-) {
-  const targets = listOf(getPath(spec, 'EndpointSpec', 'Ports')).map((each) => getPath(each, 'TargetPort'))
-  const dropped = ports.flatMap(({ published, target }) =>
-    targets.includes(target) ? [] : String(published),
-  )
-  if (dropped.length === 0) return []
-  const hint = 'If a program on the server, such as a reverse proxy, connects there, publish the port.'
-  return [
-    finding(
-      'warning',
-      'plan.projectDiffers',
-      `${name} will no longer publish port ${formatList(dropped)}.`,
-      hint,
-    ),
-  ]
-}

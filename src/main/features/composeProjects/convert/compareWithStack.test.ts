@@ -3,74 +3,159 @@ import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.
 import { sampleNode } from '../../../../testing/state/samples.ts'
 import { stub } from '../../../../testing/stub.ts'
 import { compareWithStack } from './compareWithStack.ts'
-import type { InspectedContainer } from './inspectProject.ts'
+import { inspectProject } from './inspectProject.ts'
 
 const node = sampleNode({ id: 'n1', hostname: 'node1' })
 const nodes = [node, sampleNode({ id: 'n2', hostname: 'node2' })]
 const unchanged = {
+  /** These fields are added to Docker's responses. */
   mount: {},
+  listed: {},
+  inspected: {},
+  hostConfig: {},
+  attachment: {},
+  network: {},
+  /** These fields are added to the planned ContainerSpec. */
+  planned: {},
   plannedSource: 'blog_data',
+  plannedNetworks: ['front'],
+  key: 'web',
+  replicas: 1,
   constraints: ['node.hostname==node1'],
   taggedImage: 'sha256:running',
-  plannedEnv: ['MODE=live'],
-  projects: ['blog'],
+  otherProjectNetwork: 'other',
 }
+const projectLabel = (name: string) => ({ 'com.docker.compose.project': name })
 
-it.each<[string, Partial<typeof unchanged>, string[]]>([
-  ['nothing differs', {}, []],
-  ['the volume differs', { plannedSource: 'other_data' }, ['error plan.projectData']],
-  ['a folder is left behind', { mount: { source: '/srv/blog' } }, ['error plan.projectData']],
-  ['a read-only folder is left behind', { mount: { source: '/srv/blog', isWritable: false } }, []],
-  ['an anonymous volume is a cache', { mount: { source: 'f00', isAnonymous: true, target: '/cache' } }, []],
-  ['the service is not pinned', { constraints: [] }, ['error plan.projectData']],
-  ['the tag has moved', { taggedImage: 'sha256:newer' }, ['error plan.projectImage']],
-  ['a variable differs', { plannedEnv: ['MODE='] }, ['warning plan.projectDiffers']],
-  ['another project shares the bridge', { projects: ['blog', 'proxy'] }, ['error plan.projectNetwork']],
-  ['only another project uses the bridge', { projects: ['proxy'] }, []],
-])('compares a project with its stack if %s', async (_, changes, expected) => {
-  const { mount, plannedSource, constraints, taggedImage, plannedEnv, projects } = {
-    ...unchanged,
-    ...changes,
-  }
+async function compare(changes: Partial<typeof unchanged>) {
+  const given = { ...unchanged, ...changes }
+  const listed = (name: string, network: string) => ({
+    Id: name,
+    Names: [`/${name}-web-1`],
+    State: 'running',
+    Labels: {
+      ...projectLabel(name),
+      'com.docker.compose.service': 'web',
+      'com.docker.compose.oneoff': 'False',
+    },
+    NetworkSettings: { Networks: { [network]: {} } },
+  })
+  const inspected = (name: string) => ({
+    Image: 'sha256:running',
+    Config: { Image: 'web', Env: ['MODE=live', 'PATH=/bin'], Entrypoint: ['init'], Cmd: ['serve'] },
+    HostConfig: {
+      NetworkMode: 'front',
+      IpcMode: 'private',
+      Privileged: false,
+      Devices: [],
+      ...given.hostConfig,
+    },
+    NetworkSettings: {
+      Networks: { front: { Aliases: [`${name}-web-1`, 'web'], IPAMConfig: {}, ...given.attachment } },
+    },
+    Mounts: [{ Type: 'volume', Name: 'blog_data', Destination: '/data', RW: true, ...given.mount }],
+    ...given.inspected,
+  })
   const fake = await fakeEngine(
     bodiesByPath({
-      '/networks': [{ Name: 'front' }],
-      '/images/web/json': { Id: taggedImage },
-      '/containers/json': projects.map((name) => ({
-        Id: name,
-        Names: [`/${name}-web-1`],
-        State: 'running',
-        Labels: { 'com.docker.compose.project': name, 'com.docker.compose.oneoff': 'False' },
-        NetworkSettings: { Networks: { front: {} } },
-      })),
+      '/networks': [
+        { Name: 'front', Driver: 'bridge', Labels: projectLabel('blog'), ...given.network },
+        { Name: 'other', Driver: 'bridge' },
+      ],
+      '/images/web/json': { Id: given.taggedImage },
+      '/images/sha256:running/json': { Id: 'sha256:running', Config: { Env: ['PATH=/bin'] } },
+      '/containers/json': [
+        { ...listed('blog', 'front'), ...given.listed },
+        listed('proxy', given.otherProjectNetwork),
+      ],
+      '/containers/blog/json': inspected('blog'),
+      '/containers/proxy/json': inspected('proxy'),
     }),
   )
   onTestFinished(() => fake.close())
-  const container = stub<InspectedContainer>({
-    id: 'blog',
-    name: 'blog-web-1',
-    service: 'web',
-    imageId: 'sha256:running',
-    env: unchanged.plannedEnv,
-    ownEnv: unchanged.plannedEnv,
-    ports: [],
-    mounts: [{ source: 'blog_data', target: '/data', isWritable: true, isAnonymous: false, ...mount }],
-  })
-  const Mounts = [{ Type: 'volume', Source: plannedSource, Target: '/data' }]
+  const Mounts = [{ Type: 'volume', Source: given.plannedSource, Target: '/data' }]
   const TaskTemplate = {
-    ContainerSpec: { Image: 'web', Env: plannedEnv, Mounts },
-    Placement: { Constraints: constraints },
+    ContainerSpec: { Image: 'web', Env: ['MODE=live'], Mounts, ...given.planned },
+    Networks: given.plannedNetworks.map((Target) => ({ Target })),
+    Placement: { Constraints: given.constraints },
   }
-  const findings = await compareWithStack(
-    stub({ name: 'blog', containers: [container] }),
-    [
-      stub({
-        key: 'web',
-        name: 'blog_web',
-        spec: { Name: 'blog_web', Mode: { Replicated: { Replicas: 1 } }, TaskTemplate },
-      }),
-    ],
-    { engine: fake.engine, node, nodes, signal: new AbortController().signal },
-  )
-  expect(findings.map(({ severity, code }) => `${severity} ${code}`)).toEqual(expected)
+  const spec = { Name: 'blog_web', Mode: { Replicated: { Replicas: given.replicas } }, TaskTemplate }
+  const context = { engine: fake.engine, node, nodes, signal: new AbortController().signal }
+  const project = await inspectProject(fake.engine, 'blog', context.signal)
+  return compareWithStack(project, [stub({ key: given.key, name: 'blog_web', spec })], context)
+}
+
+const folder = { Type: 'bind', Name: '', Source: '/srv/blog' }
+const unhealthy = { Status: 'Up 2 days (unhealthy)' }
+const crashing = { listed: { State: 'restarting' }, inspected: { State: { ExitCode: 3 } } }
+const routedThrough = (network: string) => ({ Labels: { 'traefik.docker.network': network } })
+const UNSUPPORTED = ['error plan.projectUnsupported']
+
+it.each<[string, Partial<typeof unchanged>, string[]]>([
+  ['nothing differs', {}, []],
+  ['the service is missing', { key: 'other' }, ['warning plan.projectDiffers']],
+  ['the project is stopped', { listed: { State: 'exited' } }, ['note plan.projectDiffers']],
+  ['the volume differs', { plannedSource: 'other_data' }, ['error plan.projectData']],
+  ['a folder is left behind', { mount: folder }, ['error plan.projectData']],
+  ['a read-only folder is left behind', { mount: { ...folder, RW: false } }, []],
+  ['an anonymous volume is a cache', { mount: { Name: 'f'.repeat(64), Destination: '/cache' } }, []],
+  ['the service is not pinned', { constraints: [] }, ['error plan.projectData']],
+  ['the tag has moved', { taggedImage: 'sha256:newer' }, ['error plan.projectImage']],
+  [
+    'a port is lost',
+    { hostConfig: { PortBindings: { '80/tcp': [{ HostPort: '80' }] } } },
+    ['error plan.projectPorts'],
+  ],
+  ['a variable is added', { planned: { Env: ['MODE=live', 'NEW='] } }, ['error plan.projectDiffers']],
+  ['a variable is missing', { planned: { Env: [] } }, ['error plan.projectDiffers']],
+  ['the command differs', { planned: { Args: ['serve', ''] } }, ['error plan.projectDiffers']],
+  ['the entrypoint differs', { planned: { Command: ['sh'] } }, ['error plan.projectDiffers']],
+  ['both are as they run', { planned: { Command: ['init'], Args: ['serve'] } }, []],
+  ['the container is healthy', { listed: { Status: 'Up 2 days (healthy)' } }, []],
+  ['the container is unhealthy', { listed: unhealthy }, ['error plan.projectHealth']],
+  [
+    'its health is unknown',
+    { listed: { Status: 'Up 1 second (health: starting)' } },
+    ['error plan.projectHealth'],
+  ],
+  ['the failing check is disabled', { listed: unhealthy, planned: { Healthcheck: { Test: ['NONE'] } } }, []],
+  ['the container keeps crashing', crashing, ['error plan.projectHealth']],
+  ['the crashing service will not run', { ...crashing, replicas: 0 }, []],
+  ['the container restarts after it succeeds', { listed: crashing.listed }, []],
+  ['it has a device', { hostConfig: { Devices: [{ PathOnHost: '/dev/dri' }] } }, UNSUPPORTED],
+  ['it has a GPU', { hostConfig: { DeviceRequests: [{ Count: -1 }] } }, UNSUPPORTED],
+  ['it is privileged', { hostConfig: { Privileged: true } }, UNSUPPORTED],
+  ['it uses a VPN container', { hostConfig: { NetworkMode: 'container:f00' } }, UNSUPPORTED],
+  ['it has a fixed address', { attachment: { IPAMConfig: { IPv6Address: 'fd00::2' } } }, UNSUPPORTED],
+  ['it has an address on the LAN', { network: { Driver: 'macvlan' } }, UNSUPPORTED],
+  ['another project shares the bridge', { otherProjectNetwork: 'front' }, ['error plan.projectNetwork']],
+  ['the bridge is external', { network: { Labels: {} } }, ['error plan.projectNetwork']],
+  ['Traefik’s label names its network', { planned: routedThrough('front') }, []],
+  ['Traefik falls back to the only network', { planned: routedThrough('old') }, ['note plan.routeNetwork']],
+  [
+    'Traefik may pick either network',
+    { planned: routedThrough('old'), plannedNetworks: ['front', 'back'] },
+    ['warning plan.routeNetwork'],
+  ],
+])('compares a project with its stack if %s', async (_, changes, expected) => {
+  expect((await compare(changes)).map(({ severity, code }) => `${severity} ${code}`)).toEqual(expected)
+})
+
+it('advises commands that keep a shared network’s name, isolation, aliases and stopped containers', async () => {
+  const [finding] = await compare({
+    otherProjectNetwork: 'front',
+    network: { Internal: true },
+    listed: { State: 'exited' },
+  })
+  expect(finding?.hint.match(/(?<=“).*?(?=”)/g)?.flatMap((each) => each.split(' && '))).toEqual([
+    'docker stop proxy-web-1',
+    'docker network disconnect front blog-web-1',
+    'docker network disconnect front proxy-web-1',
+    'docker network rm front',
+    'docker network create -d overlay --attachable --internal front',
+    'docker network connect --alias=web front blog-web-1',
+    'docker network connect --alias=web front proxy-web-1',
+    'docker start proxy-web-1',
+    '{ external: true, name: front }',
+  ])
 })

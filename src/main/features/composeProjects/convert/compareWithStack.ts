@@ -1,4 +1,5 @@
 // Checks that a planned stack would continue a Compose project: with its data, images, variables and ports.
+import { isDeepStrictEqual } from 'node:util'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { isCacheTarget, isMarked, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
@@ -12,11 +13,11 @@ import { parseImage } from '../../../core/docker/imageReference.ts'
 import { hasWrittenFiles } from '../../preflight/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { findLocalMounts, type DesiredService } from '../../stacks/index.ts'
-import { listNodeContainers } from '../../storage/index.ts'
-import { comparePorts } from './comparePorts.ts'
-import { finding } from './finding.ts'
+import { checkLocalNetworks } from './checkLocalNetworks.ts'
+import { compareProjectPorts } from './comparePorts.ts'
+import { finding, refuseProject } from './finding.ts'
 import { readImage, type InspectedContainer, type InspectedProject } from './inspectProject.ts'
-import { listRawNetworks } from '../../../core/docker/api/networks.ts'
+import { checkRelayImage } from './relayImage.ts'
 
 interface Context {
   /** The engine of the project's node. */
@@ -32,8 +33,14 @@ export async function compareWithStack(
   services: readonly Service[],
   context: Context,
 ) {
-  const findings = await findSharedNetworks(project, context)
+  const findings = [
+    ...(await checkLocalNetworks(project, context)),
+    ...compareProjectPorts(project.containers, services),
+    ...(await checkRelayImage(services, context.engine, context.signal)),
+  ]
   for (const container of project.containers) {
+    if (container.unsupportedNeeds.length > 0)
+      findings.push(refuseProject(container.name, container.unsupportedNeeds))
     const service = services.find(({ key }) => key === container.service)
     if (service === undefined) {
       const message = `${container.name} will be removed, and the files have no service ${container.service}.`
@@ -46,10 +53,15 @@ export async function compareWithStack(
       ...(await compareMounts(container, service, context)),
       ...(await compareImage(container, service, context)),
       ...compareSettings(container, service),
-      ...comparePorts(container, service),
+      ...checkHealth(container, service),
+      ...checkTraefikNetwork(service),
     ]
     findings.push(...own.map((each) => ({ ...each, item: service.name })))
   }
+  if (project.containers.every(({ state }) => state !== 'running' && state !== 'restarting'))
+    findings.push(
+      finding('note', 'plan.projectDiffers', `${project.name} is stopped, but the stack will start.`, ''),
+    )
   // The replicas of a service have the same findings.
   return [...new Map(findings.map((each) => [each.message, each])).values()]
 }
@@ -117,42 +129,55 @@ async function compareImage(container: InspectedContainer, service: Service, { e
   return [finding('error', 'plan.projectImage', message, hint)]
 }
 
-/** Names variables, but never their values. */
-function compareSettings({ env, ownEnv }: InspectedContainer, { name, spec }: Service): PlanFinding[] {
+/** Names the settings, but never their values. */
+function compareSettings(
+  { name: container, env, ownEnv, command, entrypoint }: InspectedContainer,
+  { name, spec }: Service,
+) {
   const planned = listIn(spec, 'Env').map(textOf)
   const variables = [
     ...planned.filter((each) => !env.includes(each)),
     ...ownEnv.filter((each) => !planned.includes(each)),
-  ].flatMap((each) => /^[^=]+(?==)/.exec(each)?.[0] ?? [])
-  const warn = (names: readonly string[], message: string, hint: string) =>
-    names.length === 0
-      ? []
-      : [finding('warning', 'plan.projectDiffers', `${message} ${formatList([...new Set(names)])}.`, hint)]
-  return [
-    ...warn(
-      variables,
-      `${name} will get different values for`,
-      'Check the variables and env files. The project may have been started with other values.',
-    ),
   ]
+  const differs = (key: string, running: readonly string[]) =>
+    listIn(spec, key).length > 0 && !isDeepStrictEqual(listIn(spec, key), running)
+  const names = new Set([
+    ...variables.flatMap((each) => /^[^=]+(?==)/.exec(each)?.[0] ?? []),
+    ...(differs('Command', entrypoint) ? ['its entrypoint'] : []),
+    ...(differs('Args', command) ? ['its command'] : []),
+  ])
+  if (names.size === 0) return []
+  const message = `${name} would get other values for ${formatList([...names])} than it runs with now.`
+  const hint = `Use the values that “docker inspect ${container}” shows. You can change them after the conversion.`
+  return [finding('error', 'plan.projectDiffers', message, hint)]
 }
 
-/** A task cannot join a bridge network, and Compose cannot remove one that is in use. */
-async function findSharedNetworks({ name }: InspectedProject, { engine, signal }: Context) {
-  const [containers, bridges] = await Promise.all([
-    listNodeContainers(engine, signal),
-    listRawNetworks(engine, signal, { filters: { driver: ['bridge'], type: ['custom'] } }),
-  ])
-  return bridges.flatMap((bridge) => {
-    const network = textOf(getPath(bridge, 'Name'))
-    const users = containers.filter(({ networks }) => networks.includes(network))
-    const others = users.filter(({ project }) => project !== name).map((each) => each.name)
-    if (others.length === 0 || others.length === users.length) return []
-    return finding(
-      'error',
-      'plan.projectNetwork',
-      `${name} shares the bridge network ${network} with ${formatList(others)}, which a stack could not reach.`,
-      `Create an attachable overlay network under Networks. Use it instead of ${network} in both projects, as an external network, and run “docker compose up -d” for each. Then convert ${name} again.`,
+/** Compose tolerates an unhealthy or crashing container. In a stack, it would fail the deploy. */
+function checkHealth({ name, state, health, lastExitCode }: InspectedContainer, { spec }: Service) {
+  const refuse = (message: string, hint: string) => [finding('error', 'plan.projectHealth', message, hint)]
+  if (getPath(spec, 'Mode', 'Replicated', 'Replicas') === 0) return []
+  if (state === 'restarting' && lastExitCode !== 0)
+    return refuse(
+      `${name} keeps exiting with code ${lastExitCode}.`,
+      `Fix it, or run “docker stop ${name}”. Then convert the project again.`,
     )
-  })
+  const [test] = listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck', 'Test'))
+  if (health === null || health === 'healthy' || test === 'NONE') return []
+  return refuse(
+    `${name} ${health === 'starting' ? 'has not passed its health check yet' : 'is unhealthy'}, and Swarm stops unhealthy tasks.`,
+    'Wait until it is healthy, or set “healthcheck: { disable: true }”.',
+  )
+}
+
+function checkTraefikNetwork({ name, spec }: Service) {
+  const label = 'traefik.docker.network'
+  const selected = textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Labels', label))
+  const networks = listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) =>
+    textOf(getPath(each, 'Target')),
+  )
+  if (selected === '' || networks.includes(selected)) return []
+  const message = `The label ${label} of ${name} names ${selected}, but the service is on ${formatList(networks)}.`
+  const hint =
+    'Set the label to the network that the service shares with Traefik. Otherwise, Traefik picks any of them.'
+  return [finding(networks.length > 1 ? 'warning' : 'note', 'plan.routeNetwork', message, hint)]
 }

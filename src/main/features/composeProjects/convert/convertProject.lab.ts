@@ -28,16 +28,13 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
   const read = (name: string) =>
     swarmdeck.app.handlers.standalone.readProject({ connectionId, nodeId, name }, swarmdeck.context)
 
-  async function plan(
-    name: string,
-    { edit = (text: string) => text, stack = name, pasted = '', env = {} } = {},
-  ) {
+  async function plan(name: string, { edit = (text: string) => text, stack = name, pasted = '' } = {}) {
     const { stacks } = swarmdeck.app.handlers
     const { project, source: own } = await read(name)
     const files = own.files.map((file) => ({ ...file, text: file.text || pasted }))
     const adapted = (
       await stacks.adapt(
-        { connectionId, source: { ...own, files, env }, stack, project, choices: {} },
+        { connectionId, source: { ...own, files }, stack, project, choices: {} },
         swarmdeck.context,
       )
     ).source
@@ -129,32 +126,49 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
     expect(await readNote()).toBe('kept')
   })
 
-  it('refuses a shared bridge network until both projects use an overlay', async () => {
-    const join = (name: string, network: string) =>
-      up(name, web(`networks: [${network}]`, `networks: { ${network}: { external: true } }`))
+  it('refuses another project’s bridge network until the user follows the hint', async () => {
     await up('front', web(''))
-    await join('back', 'front_default')
+    await up('back', web('networks: [front_default]', 'networks: { front_default: { external: true } }'))
     for (const name of ['front', 'back'])
-      expect((await plan(name)).codes).toContain('error plan.projectNetwork')
+      expect((await plan(name)).codes).toEqual(['error plan.projectNetwork'])
 
-    await lab.exec('node1', 'docker', 'network', 'create', '-d', 'overlay', '--attachable', 'shared')
-    for (const name of ['front', 'back']) await join(name, 'shared')
-    await succeed(deploy(await plan('front')))
+    const [remove = '', create = '', connect = '', declaration] =
+      (await plan('back')).problems[0]?.hint.match(/(?<=“).*?(?=”)/g) ?? []
+    await sh(remove)
+    await lab.exec('node1', 'sh', '-c', create)
+    await sh(connect)
+    await sh('echo "$1" >>/opt/front/compose.yaml', `networks: { default: ${declaration} }`)
+    const fetchBack = () => sh('docker exec $(docker ps -qf name=front) wget -qO- back-web-1')
+    expect(await fetchBack()).toBe('web 1.0')
+    const { undo } = await succeed(deploy(await plan('front')))
+    expect(await fetchBack()).toBe('web 1.0')
+    await succeed(undo!)
+    expect(await fetchBack()).toBe('web 1.0')
   })
 
-  it('reads overrides and env files, and names the variables and ports that differ', async () => {
+  it('keeps the running variables and a stopped dependency', async () => {
     await sh(`mkdir -p /opt/wiki/env; cd /opt/wiki; echo A=one >env/prod; echo 'C="three"' >env/web
       echo 'services: { web: { env_file: env/web } }' >env/more.yml`)
-    const command = 'B=from-the-shell docker compose --env-file env/prod -f compose.yaml -f env/more.yml'
-    await up('wiki', web('ports: ["127.0.0.1:8090:80"], environment: ["A=$A", "B=${B:-}"]'), command)
+    const command = 'B=two docker compose --env-file env/prod -f compose.yaml -f env/more.yml'
+    const mail = `  mail: { image: ${IMAGE}, stop_grace_period: 1s }`
+    await up('wiki', web('depends_on: [mail], environment: ["A=$A", "B=${B:?}", "D=$PWD"]', mail), command)
+    await sh('docker stop wiki-mail-1; echo C=edited >/opt/wiki/env/web')
 
-    expect((await plan('wiki')).problems.map(({ message }) => message)).toEqual([
-      'wiki_web will get different values for B.',
-      'wiki_web will no longer publish port 8090.',
-    ])
-    expect((await plan('wiki', { env: { B: 'from-the-shell' } })).codes).toContain(
-      'warning plan.projectNoRestart',
+    const planned = await plan('wiki')
+    expect(planned.problems).toEqual([])
+    await succeed(deploy(planned))
+    expect(await sh(`docker exec $(docker ps -qf name=wiki_web) sh -c 'echo $A $B $C $D'`)).toBe(
+      'one two three /opt/wiki',
     )
+    expect(await sh('docker ps -qf name=mail')).toBe('')
+  })
+
+  it('keeps an image running whose own health check fails', async () => {
+    await up('sick', web('').replace('web:1.0', 'sick:1.0'))
+    await eventually(async () => expect(await sh('docker ps -f name=sick')).toContain('(unhealthy)'), 30_000)
+    const planned = await plan('sick')
+    expect(planned.codes).toEqual(['warning compose.healthCheckDisabled'])
+    await succeed(deploy(planned))
   })
 
   it('converts pasted files, and then keeps the stack because Compose cannot start', async () => {
@@ -172,8 +186,10 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
   })
 
   it('offers the way back after Swarmdeck quits during the conversion', async () => {
-    await up('slow', web('healthcheck: { test: "true", interval: 10m }'))
-    const operation = await swarmdeck.run(connectionId, deploy(await plan('slow')))
+    await up('slow', web(''))
+    const edit = (text: string) =>
+      text.replace('stop_grace_period', 'healthcheck: { test: "true", interval: 10m }, $&')
+    const operation = await swarmdeck.run(connectionId, deploy(await plan('slow', { edit })))
     await swarmdeck.until(operation, atStep(/^Create slow_web/))
     await swarmdeck.close()
     swarmdeck = await startLabInstance(lab, data)

@@ -1,4 +1,5 @@
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 
 export const finding = (
   severity: PlanFinding['severity'],
@@ -6,3 +7,11 @@ export const finding = (
   message: string,
   hint: string,
 ): PlanFinding => ({ severity, code, message, hint, item: null, place: null })
+
+export const refuseProject = (subject: string, needs: readonly string[]): PlanFinding =>
+  finding(
+    'error',
+    'plan.projectUnsupported',
+    `${subject} needs ${formatList(needs)}, which Swarm cannot provide.`,
+    'The project can stay on Compose.',
+  )

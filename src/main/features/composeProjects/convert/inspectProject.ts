@@ -2,27 +2,45 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
+import { listOf, textOf } from '../../../../shared/util/json.ts'
 import { inspectContainer } from '../../../core/docker/api/containers.ts'
 import { inspectImage } from '../../../core/docker/api/images.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { flag, labelMap, list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { flag, labelMap, list, numberOrZero, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { parseImage, toFamiliarImage } from '../../../core/docker/imageReference.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import { listProjects } from '../listProjects.ts'
+import { derivePortLabels } from './traefikPort.ts'
 
+const words = list(z.string())
+const attachment = z.object({
+  Aliases: words,
+  IPAMConfig: z.object({ IPv4Address: text, IPv6Address: text }).nullish(),
+})
 const portMap = z.record(z.string(), list(z.object({ HostIp: text, HostPort: text }))).nullish()
 const containerRecord = z.object({
   Image: text,
-  Config: z.object({ Image: text, Env: list(z.string()), Labels: labelMap }),
-  HostConfig: z.object({ PortBindings: portMap }),
-  NetworkSettings: z.object({ Ports: portMap }).nullish(),
+  State: z.object({ ExitCode: numberOrZero }).nullish(),
+  Config: z.object({
+    Image: text,
+    Env: words,
+    Cmd: words,
+    Entrypoint: words,
+    Labels: labelMap,
+    ExposedPorts: z.record(z.string(), z.unknown()).nullish(),
+    Healthcheck: z.object({ Test: words, StartPeriod: numberOrZero }).nullish(),
+  }),
+  HostConfig: z.looseObject({ PortBindings: portMap }),
+  NetworkSettings: z
+    .object({ Ports: portMap, Networks: z.record(z.string(), attachment).nullish() })
+    .nullish(),
   Mounts: list(z.object({ Type: text, Name: text, Source: text, Destination: text, RW: flag })),
 })
 const imageRecord = z.object({
   Id: text,
   Created: text,
-  RepoDigests: list(z.string()),
-  Config: z.object({ Env: list(z.string()) }).nullish(),
+  RepoDigests: words,
+  Config: z.object({ Env: words }).nullish(),
 })
 
 export type InspectedProject = Awaited<ReturnType<typeof inspectProject>>
@@ -53,15 +71,9 @@ export async function readImage(engine: Engine, image: string, signal: AbortSign
   return raw === null ? null : parseRecord(imageRecord, raw, 'an image')
 }
 
-async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
-  const raw = await inspectContainer(engine, id, signal)
-  const {
-    Image: imageId,
-    Config,
-    HostConfig,
-    NetworkSettings,
-    Mounts,
-  } = parseRecord(containerRecord, raw, 'a container')
+export async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
+  const record = parseRecord(containerRecord, await inspectContainer(engine, id, signal), 'a container')
+  const { Image: imageId, State, Config, HostConfig, NetworkSettings, Mounts } = record
   const image = toFamiliarImage(Config.Image)
   const [running, tagged] = await Promise.all([imageId, image].map((each) => readImage(engine, each, signal)))
   const hasTagMoved = tagged?.Id !== imageId
@@ -83,6 +95,15 @@ async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
     envFiles:
       Config.Labels['com.docker.compose.project.environment_file']?.split(/,(?=\/)/).filter(Boolean) ?? [],
     labels: Config.Labels,
+    command: Config.Cmd,
+    entrypoint: Config.Entrypoint,
+    lastExitCode: State?.ExitCode ?? 0,
+    healthCheck: Config.Healthcheck?.Test[0]?.startsWith('CMD')
+      ? { test: Config.Healthcheck.Test, startPeriodNs: Config.Healthcheck.StartPeriod }
+      : undefined,
+    networks: NetworkSettings?.Networks ?? {},
+    unsupportedNeeds: listUnsupportedNeeds(record),
+    portLabels: derivePortLabels(Config.Labels, Object.keys(Config.ExposedPorts ?? {})),
     ports: listPorts({ ...HostConfig.PortBindings, ...NetworkSettings?.Ports }),
     mounts: Mounts.filter(({ Type }) => Type === 'bind' || Type === 'volume').map((each) => ({
       source: each.Name || each.Source,
@@ -91,6 +112,23 @@ async function readDetails(engine: Engine, id: string, signal: AbortSignal) {
       isAnonymous: /^[0-9a-f]{64}$/.test(each.Name),
     })),
   }
+}
+
+/** Lists the container's settings that Swarm cannot provide. */
+function listUnsupportedNeeds({ HostConfig, NetworkSettings }: z.infer<typeof containerRecord>): string[] {
+  const needs = {
+    'a device': ['Devices', 'DeviceRequests', 'DeviceCgroupRules'].some(
+      (key) => listOf(HostConfig[key]).length > 0,
+    ),
+    'privileged mode': HostConfig['Privileged'] === true,
+    'another container’s namespace': ['NetworkMode', 'PidMode', 'IpcMode'].some((key) =>
+      textOf(HostConfig[key]).startsWith('container:'),
+    ),
+    'a fixed IP address': Object.values(NetworkSettings?.Networks ?? {}).some(
+      ({ IPAMConfig }) => IPAMConfig?.IPv4Address || IPAMConfig?.IPv6Address,
+    ),
+  }
+  return Object.entries(needs).flatMap(([need, isNeeded]) => (isNeeded ? need : []))
 }
 
 /** Docker lists a port on all addresses twice: for IPv4 and for IPv6. */
@@ -107,11 +145,17 @@ function listPorts(bindings: NonNullable<z.infer<typeof portMap>>) {
 }
 
 export const describeServices = ({ containers, running }: InspectedProject): RunningProject['services'] =>
-  containers.map(({ service, image, exactImage, mounts, exitCode, ports }) => ({
-    name: service,
-    image,
-    exactImage,
-    mounts: mounts.map(({ source, target }) => ({ source, target })),
-    hasFinished: running > 0 && exitCode === 0,
-    ports,
+  containers.map((each) => ({
+    name: each.service,
+    container: each.name,
+    image: each.image,
+    exactImage: each.exactImage,
+    mounts: each.mounts.map(({ source, target }) => ({ source, target })),
+    hasFinished: running > 0 && each.exitCode === 0,
+    isStopped: each.isStopped,
+    env: each.env,
+    ownEnv: each.ownEnv,
+    healthCheck: each.healthCheck && { ...each.healthCheck, isFailing: each.health === 'unhealthy' },
+    portLabels: each.portLabels,
+    ports: each.ports,
   }))

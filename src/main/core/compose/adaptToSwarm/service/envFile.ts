@@ -6,18 +6,16 @@ import { toProjectPath, readReferencedFile } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
-  keyOf,
   list,
   pairOf,
-  quoted,
-  seqIn,
+  plainOf,
   setKey,
   textIn,
   textOf,
   valueOf,
-  ensureMap,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { setAssignment, toAssignments } from './assignments.ts'
 
 export function adaptEnvFile(context: RuleContext): void {
   adaptEnvValues(context)
@@ -52,7 +50,7 @@ function adaptEnvValues(context: RuleContext): void {
   const { node, stack } = context
   const entry = valueOf(node, 'env_file')
   const state: EnvState = { values: new Map(), unresolved: new Map() }
-  const environment = environmentOf(context)
+  const environment = new Map(toAssignments(plainOf(valueOf(node, 'environment'))))
   const externalLookup = createExternalLookup(context, environment)
   const copies: EnvFileCopy[] = []
   const multiline: string[] = []
@@ -89,11 +87,7 @@ function adaptEnvValues(context: RuleContext): void {
     else if (isSeq(entry)) entry.items[entry.items.indexOf(item)] = plainScalar(written)
     else setKey(node, 'env_file', plainScalar(written))
   }
-  for (const [name, value] of unresolved) {
-    const environmentList = seqIn(node, 'environment')
-    if (environmentList === null) setKey(ensureMap(node, 'environment'), name, quoted(value))
-    else environmentList.items.push(quoted(`${name}=${value}`))
-  }
+  for (const [name, value] of unresolved) setAssignment(node, 'environment', name, value)
 }
 
 const pathOf = (item: unknown): string | null => textOf(isMap(item) ? valueOf(item, 'path') : item)
@@ -115,19 +109,6 @@ function chooseCopyPath(
     // Services that read the same env file share one converted copy.
     if (existing === undefined || existing.text === text) return { written, path, text }
   }
-}
-
-/** The service's `environment`, which overrides its env files. */
-function environmentOf({ node }: RuleContext): ReadonlyMap<string, string | null> {
-  const entry = valueOf(node, 'environment')
-  if (isMap(entry)) return new Map(entry.items.map(({ key, value }) => [keyOf(key), textOf(value)]))
-  const items = isSeq(entry) ? entry.items : []
-  return new Map(
-    items.map((item) => {
-      const [name = '', value = null] = (textOf(item) ?? '').split(/=(.*)/s)
-      return [name, value]
-    }),
-  )
 }
 
 /**

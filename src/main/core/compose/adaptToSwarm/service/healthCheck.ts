@@ -1,6 +1,10 @@
 // Compose only marks a container as unhealthy, but Swarm stops it, and resolves its name only once it is healthy.
 import {
+  ensureMap,
   hasKey,
+  mapping,
+  seqIn,
+  textIn,
   mapIn,
   plainScalar,
   quoted,
@@ -8,39 +12,89 @@ import {
   textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { isOnNodeNetwork } from './networking.ts'
+import { containersOf } from './runningProject.ts'
 
-const START_PERIOD = '2m'
+const START_PERIOD_MINUTES = 2
+/** An app with data can take much longer to start, especially after a reboot. */
+const CONVERTED_START_PERIOD_MINUTES = 10
+const NS_PER_MINUTE = 60e9
 
 /** @param isAwaited true if a dependent waits for the check. Compose also fails a slow start in that case. */
 export function adaptHealthCheck(context: RuleContext, isAwaited: boolean): void {
   const definitions = definitionsOf(context)
-  const owner = definitions.findLast(({ node }) => hasKey(mapIn(node, 'healthcheck'), 'test'))
-  const check = mapIn(owner?.node ?? null, 'healthcheck')
-  const words = expandVariables(context, textsOf(valueOf(check, 'test')).join(' ')).split(/[^\w.-]+/)
-  if (owner === undefined || check === null || words[0] === 'NONE') return
-  const propose = (key: string, title: string, reason: string): boolean =>
-    !definitions.some(({ node }) => hasKey(node, key) || hasKey(mapIn(node, 'healthcheck'), key)) &&
-    owner.propose({ key: 'healthcheck', idSuffix: `healthcheck.${key}`, effect: 'changed', title, reason }).on
-  if (
-    !isAwaited &&
-    propose(
-      'start_period',
-      `The health check gets a start period of ${START_PERIOD}`,
-      'Swarm stops a task that starts too slowly.',
+  const owner = definitions.findLast(({ node }) => hasKey(node, 'healthcheck')) ?? context
+  const read = (key: string) =>
+    textsOf(definitions.map(({ node }) => valueOf(mapIn(node, 'healthcheck'), key)).findLast(Boolean)).map(
+      (text) => expandVariables(context, text),
     )
-  )
-    setKey(check, 'start_period', plainScalar(START_PERIOD))
-  const name = context.service ?? ''
+  const checks = containersOf(context).flatMap(({ healthCheck }) => healthCheck ?? [])
+  const [running] = checks
+  const test = read('test').length > 0 ? read('test') : (running?.test ?? [])
+  if (test.length === 0 || test[0] === 'NONE' || read('disable')[0] === 'true') return
+  if (checks.some(({ isFailing }) => isFailing)) return disableCheck(owner)
+
+  const minutes = running ? CONVERTED_START_PERIOD_MINUTES : START_PERIOD_MINUTES
+  const isTooShort = running
+    ? running.startPeriodNs < minutes * NS_PER_MINUTE
+    : !isAwaited && read('start_period').length === 0
+  const title = `The health check gets a start period of ${minutes}m`
+  if (isTooShort && propose(owner, 'start_period', title, 'Swarm stops a task that starts too slowly.'))
+    setKey(ensureMap(owner.node, 'healthcheck'), 'start_period', plainScalar(`${minutes}m`))
+  if (!definitions.some(isOnNodeNetwork)) resolveOwnNames(owner, test)
+}
+
+const propose = (context: RuleContext, key: string, title: string, reason: string): boolean =>
+  context.propose({ key: 'healthcheck', idSuffix: `healthcheck.${key}`, effect: 'changed', title, reason }).on
+
+function disableCheck(context: RuleContext): void {
+  context.propose({
+    key: 'healthcheck',
+    effect: 'changed',
+    title: 'The health check is disabled, because it fails now',
+    reason: 'Swarm would stop the task.',
+    switchable: false,
+    report: () => ['warning', 'healthCheckDisabled'],
+  })
+  dropEverywhere(context, 'healthcheck')
+  setKey(context.node, 'healthcheck', mapping({ disable: plainScalar('true') }))
+}
+
+function resolveOwnNames(context: RuleContext, test: readonly string[]): void {
+  const containers = containersOf(context)
+  const read = (key: string) =>
+    expandVariables(
+      context,
+      definitionsOf(context)
+        .flatMap(({ node }) => textIn(node, key) ?? [])
+        .at(-1) ?? '',
+    )
   // The first word after CMD is the program, which often has the service's name.
-  const usesOwnName = words.slice(words[0]?.startsWith('CMD') ? 2 : 1).includes(name)
-  if (
-    usesOwnName &&
-    propose(
-      'hostname',
-      `The hostname becomes ${name}`,
-      'The health check uses this name, which Swarm resolves only after the check has passed.',
-    )
+  const words = test
+    .join(' ')
+    .split(/[^\w.-]+/)
+    .slice(test[0]?.startsWith('CMD') ? 2 : 1)
+  const service = context.service ?? ''
+  const names = new Set(
+    [service, read('container_name'), ...containers.map(({ container }) => container ?? '')].filter(
+      (name) => name !== '' && words.includes(name),
+    ),
   )
-    setKey(owner.node, 'hostname', quoted(name))
+  // A script or the app itself may use the name too. Replicas keep their distinct hostnames.
+  if (names.size === 0 && containers.length === 1 && read('hostname') === '') names.add(service)
+  const reason = 'Swarm resolves this name only after the health check has passed.'
+  for (const name of names) {
+    if (read('hostname') === '') {
+      if (propose(context, 'hostname', `The hostname becomes ${name}`, reason))
+        setKey(context.node, 'hostname', quoted(name))
+    } else if (
+      read('hostname') !== name &&
+      propose(context, `hosts.${name}`, `Inside the container, ${name} resolves to 127.0.0.1`, reason)
+    ) {
+      const hosts = seqIn(context.node, 'extra_hosts')
+      if (hosts === null) setKey(ensureMap(context.node, 'extra_hosts'), name, quoted('127.0.0.1'))
+      else hosts.items.push(quoted(`${name}:127.0.0.1`))
+    }
+  }
 }

@@ -10,6 +10,8 @@ import {
   ensureMap,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { containersOf } from './runningProject.ts'
+import { keepRunningSettings } from './runningSettings.ts'
 import { readDependencies } from './startOrder.ts'
 
 export function adaptLifecycle(context: RuleContext): void {
@@ -17,6 +19,7 @@ export function adaptLifecycle(context: RuleContext): void {
   adaptRestart(context)
   adaptRestartCondition(context)
   adaptScale(context)
+  keepRunningSettings(context)
 }
 
 /**
@@ -110,10 +113,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
       { id: 'keep', label: 'Keep it running' },
       { id: 'once', label: 'Run it once (for setup tasks)' },
     ],
-    way:
-      isOneOff || stack.project?.services.some(({ name, hasFinished }) => name === service && hasFinished)
-        ? 'once'
-        : 'keep',
+    way: isOneOff || containersOf(context).some(({ hasFinished }) => hasFinished) ? 'once' : 'keep',
     noOpOption: 'keep',
     // Use the last key's position, so that this proposal is listed after the service's other changes.
     at: node.items.findLast(({ key }) => file.locate(key) !== null)?.key,

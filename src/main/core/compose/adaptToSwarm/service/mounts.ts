@@ -1,4 +1,5 @@
 // Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
+import { hash } from 'node:crypto'
 import { isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
@@ -8,6 +9,7 @@ import {
   hasKey,
   list,
   mapping,
+  quoted,
   seqIn,
   setKey,
   textIn,
@@ -203,7 +205,9 @@ function adaptTmpfs(context: RuleContext): void {
     const text = textOf(item) ?? ''
     return text === '' ? [] : [parseTmpfs(context, text)]
   })
-  const unsupported = [...new Set(mounts.flatMap((mount) => mount.unsupported))]
+  const needsVolume = (mount: TmpfsMount) =>
+    context.stack.asProject !== undefined && mount.unsupported.length > 0
+  const unsupported = [...new Set(mounts.flatMap((mount) => (needsVolume(mount) ? [] : mount.unsupported)))]
   const { on } = context.propose({
     key: 'tmpfs',
     effect: mounts.length === 0 ? 'dropped' : 'changed',
@@ -215,7 +219,24 @@ function adaptTmpfs(context: RuleContext): void {
   })
   if (!on) return
   dropKey(node, 'tmpfs')
-  for (const { target, bytes } of mounts) addMount(node, target, bytes)
+  for (const mount of mounts)
+    addMount(node, mount.target, mount.bytes, needsVolume(mount) ? declareTmpfsVolume(context, mount) : null)
+}
+
+/** Unlike a tmpfs mount, a tmpfs volume accepts options such as `exec` and `uid`. Returns the volume's key. */
+function declareTmpfsVolume(
+  { stack, service }: RuleContext,
+  { target, bytes, unsupported }: TmpfsMount,
+): string {
+  const options = ['noexec,nosuid,nodev', ...(bytes === null ? [] : [`size=${bytes}`]), ...unsupported].join()
+  // Docker never changes the options of an existing volume, so other options need another name.
+  const key = `${service}_tmpfs_${hash('sha256', `${target}:${options}`).slice(0, 8)}`
+  setKey(
+    ensureMap(stack.main, 'volumes', key),
+    'driver_opts',
+    mapping({ type: plainScalar('tmpfs'), device: plainScalar('tmpfs'), o: quoted(options) }),
+  )
+  return key
 }
 
 interface TmpfsMount {
@@ -242,11 +263,17 @@ function parseTmpfs(context: RuleContext, text: string): TmpfsMount {
 }
 
 /** Adds nothing if `target` is already mounted, because Docker rejects two mounts with the same target. */
-function addMount(node: YAMLMap, target: string, bytes: number | null): void {
+function addMount(node: YAMLMap, target: string, bytes: number | null, volume: string | null = null): void {
   const mounts = seqIn(node, 'volumes') ?? list([])
   if (mounts.items.map(targetOf).includes(targetOf(plainScalar(target)))) return
-  const mount = mapping({ type: plainScalar('tmpfs'), target: plainScalar(target) })
-  if (bytes !== null) setKey(mount, 'tmpfs', mapping({ size: plainScalar(String(bytes)) }))
+  const mount = mapping({
+    type: plainScalar(volume === null ? 'tmpfs' : 'volume'),
+    target: plainScalar(target),
+  })
+  if (volume !== null) {
+    setKey(mount, 'source', quoted(volume))
+    setKey(mount, 'volume', mapping({ nocopy: plainScalar('true') }))
+  } else if (bytes !== null) setKey(mount, 'tmpfs', mapping({ size: plainScalar(String(bytes)) }))
   mounts.items.push(mount)
   setKey(node, 'volumes', mounts)
 }

@@ -16,6 +16,7 @@ import {
   setKey,
   textIn,
   textOf,
+  textsOf,
   valueOf,
   ensureMap,
   plainScalar,
@@ -23,6 +24,7 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { dropUnsupportedKeys } from './unsupportedKeys.ts'
 import { adaptPort } from './ports.ts'
+import { containersOf } from './runningProject.ts'
 
 /**
  * Returns the network mode with its variables expanded. If an unset variable makes the mode incomplete,
@@ -46,6 +48,7 @@ export function adaptNetworking(context: RuleContext): void {
   adaptNetworkMode(context)
   adaptLinks(context)
   adaptContainerName(context)
+  keepContainerNames(context)
   const networks = mapIn(context.node, 'networks')
   for (const pair of networks?.items ?? []) {
     if (!isMap(pair.value)) continue
@@ -284,11 +287,33 @@ function adaptContainerName(context: RuleContext): void {
   if (isReachable) addAlias(context, written)
 }
 
+/** A proxy's configuration may use a name that Compose generated, such as `wiki-app-1`. */
+function keepContainerNames(context: RuleContext): void {
+  const definitions = definitionsOf(context)
+  if (context !== definitions.at(-1) || definitions.some(isOnNodeNetwork)) return
+  const aliases = definitions
+    .flatMap(({ node }) =>
+      networksOf(node).flatMap((name) => textsOf(valueOf(mapIn(node, 'networks', name), 'aliases'))),
+    )
+    .map((alias) => expandVariables(context, alias))
+  for (const { container } of containersOf(context)) {
+    if (container === undefined || container === context.service || aliases.includes(container)) continue
+    const { on } = context.propose({
+      key: 'networks',
+      idSuffix: `aliases.${container}`,
+      effect: 'changed',
+      title: `The container name ${container} becomes a network alias`,
+      reason: 'Other containers may connect to this name.',
+    })
+    if (on) addAlias(context, container)
+  }
+}
+
 /**
  * Whether the service uses the `host` or `none` network, through either `network_mode` (before adapting) or
  * `networks` (after).
  */
-const isOnNodeNetwork = (context: RuleContext): boolean =>
+export const isOnNodeNetwork = (context: RuleContext): boolean =>
   networksOf(context.node).some((name) => ['node_host', 'node_none'].includes(name)) ||
   ['host', 'none'].includes(getNetworkMode(context))
 

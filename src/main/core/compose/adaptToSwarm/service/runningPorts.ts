@@ -8,6 +8,7 @@ import {
 import {
   dropKey,
   list,
+  ensureMap,
   mapIn,
   mapping,
   plainScalar,
@@ -26,7 +27,7 @@ import {
   relayOption,
   type Binding,
 } from './ports.ts'
-import { setServiceLabel } from './startOrder.ts'
+import { setAssignment } from './assignments.ts'
 
 export function keepRunningPorts(service: RuleContext): void {
   const definitions = definitionsOf(service)
@@ -56,7 +57,8 @@ export function keepRunningPorts(service: RuleContext): void {
   for (const { node } of definitions.slice(0, -1)) dropKey(node, 'ports')
   if (adapted.items.length > 0) setKey(last.node, 'ports', adapted)
   else dropEverywhere(service, 'ports')
-  if (changed.size > 0) setServiceLabel(last.node, CHANGED_PORTS_LABEL, [...changed].join(','))
+  if (changed.size > 0)
+    setAssignment(ensureMap(last.node, 'deploy'), 'labels', CHANGED_PORTS_LABEL, [...changed].join(','))
   if (adapted.items.length + changed.size > 0) last.markChanged()
 }
 

@@ -17,10 +17,14 @@ import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext
 import { parseMount, resolveMount, targetOf } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 
+/** The service's containers in the project that the stack replaces. */
+export const containersOf = ({ stack, service }: RuleContext) =>
+  stack.project?.services.filter(({ name }) => name === service) ?? []
+
 export function keepRunningProject(context: RuleContext): void {
   const { project } = context.stack
   if (project === undefined) return
-  const container = project.services.find(({ name }) => name === context.service)
+  const [container] = containersOf(context)
   const mounts = seqIn(context.node, 'volumes')?.items ?? []
   for (const [index, item] of mounts.entries()) {
     const { source, target, options } = resolveMount(context, item) ?? { source: '', target: '', options: [] }

@@ -1,5 +1,4 @@
 // Translates a project's `depends_on` into the start order label, and sets up its migrations.
-import { isSeq, type YAMLMap } from 'yaml'
 import {
   AFTER_LABEL,
   findCycle,
@@ -14,14 +13,13 @@ import {
   mapIn,
   mapping,
   plainScalar,
-  quoted,
   seqIn,
   setKey,
   textIn,
   textOf,
-  valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { setAssignment } from './assignments.ts'
 import { adaptHealthCheck } from './healthCheck.ts'
 
 const CONDITIONS: Readonly<Record<string, Dependency['condition']>> = {
@@ -111,7 +109,7 @@ export function adaptStartOrder(services: readonly RuleContext[], omitted: reado
       })
     dropEverywhere(context, 'depends_on')
     if (after.length > 0 && cycle === null)
-      setServiceLabel(context.node, AFTER_LABEL, formatStartOrder(after))
+      setAssignment(ensureMap(context.node, 'deploy'), 'labels', AFTER_LABEL, formatStartOrder(after))
     if (context.stack.runOnce.has(name)) adaptMigration(context)
     else
       adaptHealthCheck(
@@ -151,8 +149,8 @@ function adaptMigration(context: RuleContext): void {
   ])
     dropEverywhere(context, ...path)
   setKey(context.node, 'healthcheck', mapping({ disable: plainScalar('true') }))
-  setServiceLabel(context.node, RUN_ONCE_LABEL, 'true')
   const deploy = ensureMap(context.node, 'deploy')
+  setAssignment(deploy, 'labels', RUN_ONCE_LABEL, 'true')
   setKey(deploy, 'restart_policy', mapping({ condition: plainScalar('none') }))
   // Docker takes a task that exits for a failed update, and would pause it.
   setKey(
@@ -160,10 +158,4 @@ function adaptMigration(context: RuleContext): void {
     'update_config',
     mapping({ parallelism: plainScalar('0'), failure_action: plainScalar('continue') }),
   )
-}
-
-export function setServiceLabel(node: YAMLMap, key: string, value: string): void {
-  const labels = valueOf(mapIn(node, 'deploy'), 'labels')
-  if (isSeq(labels)) labels.items.push(quoted(`${key}=${value}`))
-  else setKey(ensureMap(node, 'deploy', 'labels'), key, quoted(value))
 }

@@ -61,12 +61,15 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     hint: (choice) =>
       choice.way !== 'refuse'
         ? ''
-        : `Leave ${name} out and run it with Compose, or ${isRemote ? 'clone the repository into the project' : `deploy it without ${needs}`}.`,
+        : context.stack.project
+          ? 'The project can stay on Compose.'
+          : `Leave ${name} out and run it with Compose, or ${isRemote ? 'clone the repository into the project' : `deploy it without ${needs}`}.`,
     switchable: false,
     ways: [
       { id: 'refuse', label: 'Do not deploy the project' },
-      { id: 'omit', label: `Leave ${name} out` },
-      ...(isRemote ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
+      // A conversion takes the whole project down, so it must replace all of it.
+      ...(context.stack.project ? [] : [{ id: 'omit', label: `Leave ${name} out` }]),
+      ...(isRemote || context.stack.project ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
     ],
     report: (choice) => [
       choice.way === 'refuse' ? 'error' : choice.way === 'omit' ? 'note' : 'warning',

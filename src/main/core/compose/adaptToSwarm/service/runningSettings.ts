@@ -1,0 +1,89 @@
+// In a conversion, takes settings from the containers, because the files may have changed since they started.
+import { joinNames } from '../../../../../shared/text/strings.ts'
+import {
+  ensureMap,
+  mapIn,
+  plainOf,
+  plainScalar,
+  setKey,
+  textIn,
+  textsOf,
+  valueOf,
+} from '../../../../../shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { readReferencedFile } from '../referencedFiles.ts'
+import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { setAssignment, toAssignments } from './assignments.ts'
+import { containersOf } from './runningProject.ts'
+
+/** Must run after `env_file` and `scale` are adapted. */
+export function keepRunningSettings(context: RuleContext): void {
+  if (context.stack.project === undefined || context !== definitionsOf(context).at(-1)) return
+  keepVariables(context)
+  keepTraefikPort(context)
+  keepReplicas(context)
+}
+
+function keepVariables(context: RuleContext): void {
+  const [container] = containersOf(context)
+  const sections = (key: string) => definitionsOf(context).map(({ node }) => valueOf(node, key))
+  const fileLines = sections('env_file')
+    .flatMap(textsOf)
+    .flatMap((path) => readReferencedFile(context, expandVariables(context, path))?.split(/\r?\n\s*/) ?? [])
+  const written = new Map(toAssignments(fileLines))
+  for (const [name, value] of sections('environment').map(plainOf).flatMap(toAssignments))
+    written.set(expandVariables(context, name), value && expandVariables(context, value))
+  const own = new Map(toAssignments(container?.ownEnv))
+  const changed = toAssignments(container?.env).filter(
+    ([name, value]) =>
+      value !== null &&
+      (written.has(name) ? (written.get(name) ?? context.stack.lookup(name)) !== value : own.has(name)),
+  )
+  if (changed.length === 0) return
+  context.propose({
+    key: 'environment',
+    effect: 'changed',
+    title: `The service keeps its running values for ${joinNames(changed.map(([name]) => name))}`,
+    reason: 'The files have other values.',
+    switchable: false,
+    report: () => ['note', 'runningValues'],
+  })
+  for (const [name, value] of changed)
+    setAssignment(context.node, 'environment', name, escapeDollars(value ?? ''))
+}
+
+function keepTraefikPort(context: RuleContext): void {
+  for (const [label, port] of Object.entries(containersOf(context)[0]?.portLabels ?? {})) {
+    const { on } = context.propose({
+      key: 'labels',
+      idSuffix: `labels.${label}`,
+      effect: 'changed',
+      title: `A label tells Traefik to use port ${port}`,
+      reason: 'Traefik uses the lowest exposed port, but Swarm ignores “expose”.',
+    })
+    if (on) setAssignment(context.node, 'labels', label, port)
+  }
+}
+
+function keepReplicas(context: RuleContext): void {
+  const running = containersOf(context).filter(({ isStopped }) => !isStopped).length
+  const written = definitionsOf(context).flatMap(
+    ({ node }) => textIn(mapIn(node, 'deploy'), 'replicas') ?? [],
+  )
+  // A migration that has succeeded must run again in later updates.
+  const isMigration =
+    context.stack.runOnce.has(context.service ?? '') &&
+    containersOf(context).every(({ hasFinished }) => hasFinished)
+  if (Number(expandVariables(context, written.at(-1) ?? '1')) === running || isMigration) return
+  const { on } = context.propose({
+    key: 'deploy',
+    idSuffix: 'deploy.replicas',
+    effect: running === 0 ? 'asked' : 'changed',
+    title: running === 0 ? 'The service stays stopped' : `The replica count stays at ${running}`,
+    reason: running === 0 ? 'It has no running container.' : 'That many containers are running.',
+    report: (choice) => (choice.on && running === 0 ? ['note', 'staysStopped'] : undefined),
+  })
+  if (!on) return
+  dropEverywhere(context, 'deploy', 'mode')
+  setKey(ensureMap(context.node, 'deploy'), 'replicas', plainScalar(String(running)))
+}
