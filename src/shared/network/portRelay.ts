@@ -39,3 +39,17 @@ export const readRelayedPorts = (labels: unknown): RelayedPort[] =>
     })
 
 export const isRelay = (spec: Json): boolean => getPath(spec, 'Labels', RELAY_LABEL) !== undefined
+
+/**
+ * The user did not write the relay's services, so a deploy removes them without pruning, unless they serve another orphan.
+ * @param orphans the stack's services that are not in its files
+ */
+export function findUnusedRelay<T extends { name: string; spec: Json }>(
+  stack: string,
+  orphans: readonly T[],
+): T[] {
+  const isUsed = orphans
+    .flatMap(({ spec }) => readRelayedPorts(spec['Labels']))
+    .some(({ service }) => orphans.some(({ name }) => name === `${stack}_${service}`))
+  return isUsed ? [] : orphans.filter(({ spec }) => isRelay(spec))
+}

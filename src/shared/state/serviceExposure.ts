@@ -4,6 +4,7 @@ import { isTraefik } from '../network/proxyService.ts'
 import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
 import type { ExposureFinding } from './exposure.ts'
 import type { Service } from '../model/swarm/service.ts'
+import { formatListener, isLoopbackAddress, readRelayedPorts } from '../network/portRelay.ts'
 import { parseBoolean } from '../network/traefikDefinitions.ts'
 import { readTraefikOptions } from '../network/traefikSettings.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
@@ -72,7 +73,7 @@ export const toExposedService = (name: string, spec: Json): ExposedService => ({
 })
 
 export const findServiceExposures = (service: ExposedService): Exposure[] =>
-  [findDatabasePorts, findOpenApi, findDockerSocket, findPlainPasswords].flatMap(
+  [findDatabasePorts, findRelayedDatabases, findOpenApi, findDockerSocket, findPlainPasswords].flatMap(
     (find) => find(service) ?? [],
   )
 
@@ -111,6 +112,22 @@ function findDatabasePorts(service: ExposedService): Exposure | null {
     reason: DATABASE_PORT_RISK,
     fix: DATABASE_PORT_FIX,
     subjects: ports.map(({ published, target, mode }) => `${published}:${target} ${mode}`),
+  }
+}
+
+/** Not serious, because the user chose one address, which is usually private. */
+function findRelayedDatabases(service: ExposedService): Exposure | null {
+  const subjects = readRelayedPorts(service.labels)
+    .filter(({ address, target }) => !isLoopbackAddress(address) && isDatabasePort(service, target))
+    .map(formatListener)
+  if (subjects.length === 0) return null
+  return {
+    kind: 'databasePort',
+    serious: false,
+    title: `${service.name} relays a database port on ${subjects.join(', ')}`,
+    reason: 'Anyone who can reach that address can try to log in.',
+    fix: 'In the node’s firewall, allow the port only for the database’s clients.',
+    subjects,
   }
 }
 

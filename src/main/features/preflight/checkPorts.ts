@@ -5,12 +5,22 @@ import {
   listExposedTargets,
   toExposedService,
 } from '../../../shared/state/serviceExposure.ts'
-import { getPath, textOf } from '../../../shared/util/json.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { formatListener, readRelayedPorts } from '../../../shared/network/portRelay.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { getPath, textOf, type Json } from '../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
 import { findNodesWithoutMesh, meshCause, meshRemedy } from '../../core/state/health/routingMesh.ts'
-import { findPortConflicts, listPublishedPorts, publishedPorts } from '../services/index.ts'
+import {
+  findEligibleNodes,
+  findPortConflicts,
+  listPublishedPorts,
+  publishedPorts,
+  replicaCount,
+  summarizeSpec,
+} from '../services/index.ts'
 import { forEachService, warning, type Check } from './check.ts'
 
 export const checkPortConflicts: Check = (services, { state, otherPorts }) => {
@@ -51,3 +61,65 @@ export const checkExposure: Check = (services) =>
             : { service: stripStackPrefix(stack, name) ?? name, targets: listExposedTargets(service, kind) },
       }))
   })
+
+/** Swarm does not know the relay's ports, so it would start a task on a node where its port is taken. */
+export const checkRelayConflicts: Check = (services, { state, removedIds }) => {
+  const ids = new Set(services.map(({ id }) => id))
+  const others = [...state.services.values()].filter(({ id }) => !ids.has(id) && !removedIds.has(id))
+  const held = Map.groupBy(listPublishedPorts(others), ({ port }) => port)
+  return services.flatMap(({ name, after }) =>
+    publishedPorts(name, after).flatMap(({ port, host, address }) =>
+      (held.get(port) ?? []).flatMap((other) => {
+        // A stack's plan compares the relay's ports with those of containers.
+        if (!host || other.address === undefined || (address ?? other.address) !== other.address) return []
+        const { constraints = [] } = others.find((each) => each.name === other.service) ?? {}
+        const nodes = findEligibleNodes(name, after, [...state.nodes.values()]).filter((node) =>
+          meetsConstraints(node, constraints),
+        )
+        if (nodes.length === 0) return []
+        const message = `Port ${port} on ${formatNodes(nodes)} is taken by ${other.service}, so tasks of ${name} will fail there.`
+        return warning('plan.portHeld', name, message, 'Publish a different port.')
+      }),
+    ),
+  )
+}
+
+const formatNodes = (nodes: readonly SwarmNode[]): string => formatList(nodes.map(({ hostname }) => hostname))
+
+/** Clients of a pinned service use its node's address, but a host port follows the task. */
+export const checkUnpinnedPorts = forEachService(({ name, before, after }, { state }) => {
+  const listHostPorts = (spec: Json) =>
+    publishedPorts(name, spec).flatMap(({ port, host }) => (host ? port : []))
+  const current = new Set(listHostPorts(before ?? {}))
+  const ports = [...new Set(listHostPorts(after))].filter((port) => current.has(port))
+  if (before === null || ports.length === 0) return null
+  const listAllowedNodes = (spec: Json) => {
+    const { constraints } = summarizeSpec(spec)
+    return [...state.nodes.values()].filter((node) => meetsConstraints(node, constraints))
+  }
+  const [pinned, allowed] = [listAllowedNodes(before), listAllowedNodes(after)]
+  if (pinned.length !== 1 || allowed.every((node) => pinned.includes(node))) return null
+  const mayStay = allowed.some((node) => pinned.includes(node))
+  if (mayStay && replicaCount(after) === null) return null
+  return warning(
+    'plan.hostPortMoves',
+    name,
+    `${name} ${mayStay ? 'may' : 'will'} stop responding on port ${formatList(ports)} of ${formatNodes(pinned)}, because a host port is open only on the node that runs the task.`,
+    'Point its clients to the new node, or keep the constraint. A port in ingress mode responds on every node, but hides clients’ addresses.',
+  )
+})
+
+/** The hostnames that Docker Desktop and its alternatives give their virtual machines. */
+const DESKTOP_VM = /^(?:docker-desktop|orbstack|colima(?:-.+)?|lima-(?:docker|rancher-desktop))$/
+
+export const checkRelayInVm = forEachService(({ name, after }, { state }) => {
+  const ports = readRelayedPorts(after['Labels']).map(formatListener)
+  if (ports.length === 0 || ![...state.nodes.values()].some(({ hostname }) => DESKTOP_VM.test(hostname)))
+    return null
+  return warning(
+    'plan.relayInVm',
+    name,
+    `The relay will listen on ${formatList(ports)} inside Docker’s virtual machine, so your computer may not reach it.`,
+    'Publish the port on all addresses, or keep running the project with Compose.',
+  )
+})

@@ -9,7 +9,14 @@ import { checkImage } from './checkImage.ts'
 import { checkOtherServers } from './checkOtherServers.ts'
 import { checkRolledBackPin } from './checkPin.ts'
 import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
-import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
+import {
+  checkExposure,
+  checkPortConflicts,
+  checkRelayConflicts,
+  checkRelayInVm,
+  checkRoutingMesh,
+  checkUnpinnedPorts,
+} from './checkPorts.ts'
 import { checkRoutes } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
@@ -31,6 +38,9 @@ export const CHECKS: readonly Check[] = [
   checkImage,
   checkRoutes,
   checkPortConflicts,
+  checkRelayConflicts,
+  checkRelayInVm,
+  checkUnpinnedPorts,
   checkSshPorts,
   checkRoutingMesh,
   checkPlacement,

@@ -189,3 +189,14 @@ test('keeps the start order, and runs a migration that a rollback has scaled to 
   expect(find('test_migrate')?.Mode?.Replicated?.Replicas ?? 1).toBe(1)
   expect(find('test_cron')?.Mode).toEqual({ Replicated: { Replicas: 0 } })
 })
+
+test.each([
+  ['127.0.0.1', false, false],
+  ['127.0.0.1', true, true],
+  ['10.0.0.5', true, false],
+])('copies a relay on %s only if it can listen (other cluster: %s)', (address, isOther, isCopied) => {
+  const labels = { 'swarmdeck.relay': 'outer', 'swarmdeck.relay.ports': `${address}:81:db:80` }
+  const { spec, notes } = duplicate({ deploy: { labels } }, {}, isOther)
+  expect(spec?.Labels).toEqual(isCopied ? expect.objectContaining(labels) : undefined)
+  expect(notes).toEqual(isCopied ? [] : [expect.stringContaining(`${address}:81`)])
+})

@@ -5,6 +5,7 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AFTER_LABEL } from '../../../../shared/compose/startOrder.ts'
 import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { RELAY_LABEL, RELAY_PORTS_LABEL } from '../../../../shared/network/portRelay.ts'
 import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
 import { omitKeys } from '../../../core/compose/export/exportContext.ts'
@@ -13,11 +14,18 @@ import { variablePlaceholder } from '../../../core/compose/export/formatStackFil
 import { findMigrations } from '../startOrder/readStartOrder.ts'
 import { containersOf, type CopyContext, type CopyOptions, createRenamer } from './copyContext.ts'
 import { separateMounts } from './separateMounts.ts'
-import { releasePorts, separateNetworks } from './separateNetworks.ts'
+import { omitPortRelay, releasePorts, separateNetworks } from './separateNetworks.ts'
 import { createLabelRewriter, mapDomains } from './separateRoutes.ts'
 
 /** Swarmdeck's other labels describe the original: its URLs, its shared folders or its auto-deploy. */
-const COPIED_LABELS = new Set([AFTER_LABEL, RUN_ONCE_LABEL, 'swarmdeck.backup', 'swarmdeck.data.disposable'])
+const COPIED_LABELS = new Set([
+  AFTER_LABEL,
+  RUN_ONCE_LABEL,
+  RELAY_LABEL,
+  RELAY_PORTS_LABEL,
+  'swarmdeck.backup',
+  'swarmdeck.data.disposable',
+])
 
 /** `notes` lists what the user must check. The Compose file starts with the notes and the changes. */
 export function duplicateStack(
@@ -25,7 +33,8 @@ export function duplicateStack(
   options: CopyOptions,
 ): { source: StackSource; notes: string[] } {
   const context: CopyContext = { ...options, original, changes: new Set(), warnings: new Set() }
-  const copy: LiveStack = { ...structuredClone(original), stack: options.name, secrets: [] }
+  const services = omitPortRelay(context)
+  const copy: LiveStack = structuredClone({ ...original, services, stack: options.name, secrets: [] })
   runMigrations(copy)
   separateMounts(context, copy)
   if (options.isOtherCluster) removeNodeConstraints(context, copy)

@@ -1,4 +1,10 @@
 // Gives a stack's copy its own networks and published ports.
+import {
+  formatListener,
+  isLoopbackAddress,
+  isRelay,
+  readRelayedPorts,
+} from '../../../../shared/network/portRelay.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
@@ -48,4 +54,15 @@ export function releasePorts({ changes }: CopyContext, copy: LiveStack): void {
     }
     endpoint.Ports = [...new Map(endpoint.Ports.map((port) => [JSON.stringify(port), port])).values()]
   }
+}
+
+/** The port relay cannot pick a free port, and another cluster has only the loopback addresses in common. */
+export function omitPortRelay({ original, isOtherCluster, warnings }: CopyContext): LiveStack['services'] {
+  const ports = original.services.flatMap(({ Spec }) => readRelayedPorts(Spec.Labels))
+  if (isOtherCluster && ports.every(({ address }) => isLoopbackAddress(address))) return original.services
+  for (const port of ports)
+    warnings.add(
+      `The copy does not listen on ${formatListener(port)}. To reach ${port.service}, forward or publish its port ${port.target}.`,
+    )
+  return original.services.filter(({ Spec }) => !isRelay(Spec))
 }

@@ -50,6 +50,7 @@ import { findNetworkConflicts, listNetworkNames } from './findNetworkConflicts.t
 import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
+import { findUnusedRelay } from '../../../../shared/network/portRelay.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
 import { withCurrentReplicas, type AutoscaledServices } from './autoscaledReplicas.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
@@ -214,12 +215,13 @@ export async function createDeployPlan(
 
   const names = new Set(requests.services.map(({ name }) => name))
   const orphans = stackServices.filter((each) => !names.has(each.name))
-  const removed = prune ? orphans : []
+  const removed = prune ? orphans : findUnusedRelay(stack, orphans)
+  const keptOrphans = orphans.filter((each) => !removed.includes(each))
   const volumePlan = planVolumes({
     stack,
     findings: options.findings,
     desired: desiredServices,
-    orphans: prune ? [] : orphans,
+    orphans: keptOrphans,
     live: stackServices,
     nodeVolumes: inspection.volumes,
     hostPaths: inspection.hostPaths,
@@ -321,7 +323,7 @@ export async function createDeployPlan(
     ...options.findings,
     ...folderFindings,
     ...findOrphanedServices(
-      orphans.map(({ name }) => name),
+      keptOrphans.map(({ name }) => name),
       prune,
     ),
   ]
@@ -331,7 +333,7 @@ export async function createDeployPlan(
     ...configs.items,
     ...volumes.items,
     ...services.items,
-    ...orphans.map((each) => planOrphanedService(each, prune, state)),
+    ...orphans.map((each) => planOrphanedService(each, removed.includes(each), state)),
   ]
   return {
     plan: {

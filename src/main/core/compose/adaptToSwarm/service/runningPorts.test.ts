@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
 import type { RunningProject } from '../../../../../shared/model/swarm/runningProject.ts'
 import { stackSource, type AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
+import { classifyMount } from '../../../../../shared/storage/classifyMount.ts'
 import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 
@@ -149,6 +150,14 @@ describe('the relay', () => {
     expect(Object.keys(inner?.networks ?? {})).toEqual(['back'])
     for (const each of [inner, outer])
       expect(each?.deploy?.placement?.constraints).toEqual(['node.hostname==one'])
+  })
+
+  it('has no data, and keeps idle connections', () => {
+    const { source, inner, outer } = convert(['ports: ["127.0.0.1:81:80"]'])
+    const options = loadStack(source).file?.volumes['port-relay']?.driver_opts
+    expect(classifyMount({ type: 'volume', source: 'port-relay', target: '/relay', options })).toBe('system')
+    for (const each of [inner, outer])
+      expect(each?.environment?.['RELAY_CONFIG']).toContain('proxy_timeout 24d;')
   })
 
   it('is a choice for a project', () => {
