@@ -7,7 +7,7 @@ import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { isStackStopped, isStopped } from '../model/swarm/stoppedService.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
-import { toComposeCommand } from '../compose/composeCommand.ts'
+import { toRestartCommand } from '../compose/composeCommand.ts'
 import { projectStart } from '../model/swarm/projectStart.ts'
 
 const onStack = labelsFor('stack')
@@ -204,10 +204,7 @@ export const restoreProject = describeAction(
     verb: () => 'Restore',
     labels: ({ project, stack }) =>
       onStack(stack, `Returning ${project} to Compose`, 'replace with its Compose project'),
-    commands: (action) => [
-      shellLine(['docker', 'stack', 'rm', action.stack]),
-      toComposeCommand(action, ['up', '-d']),
-    ],
+    commands: (action) => [shellLine(['docker', 'stack', 'rm', action.stack]), toRestartCommand(action)],
   },
 )
 

@@ -27,3 +27,13 @@ export function toComposeCommand(
   ]
   return `${shellLine(['cd', folder])} && ${input}${compose} ${shellLine(['-p', project, '--project-directory', '.', ...flags, ...args])}`
 }
+
+/** A stopped service gets its container back, so that its anonymous volumes stay attached. */
+export function toRestartCommand(start: ProjectStart, compose?: string): string {
+  const all = start.services.map(({ name }) => name)
+  const running = start.services.flatMap(({ name, isStopped }) => (isStopped === true ? [] : name))
+  const up = (...args: string[]) => toComposeCommand(start, ['up', ...args], compose)
+  return running.length === all.length
+    ? up('-d', ...all)
+    : `${up('--no-start', ...all)} && ${up('-d', '--no-deps', ...running)}`
+}

@@ -56,7 +56,8 @@ export async function listProjects(
       return {
         name,
         folder: labels[composeLabel('project.working_dir')] ?? '',
-        files: files === '' ? [] : files.split(','),
+        // A path can contain a comma. Compose v1 also records relative paths.
+        files: files === '' ? [] : files.split(/,(?=\/|-$)|(?<=\.ya?ml|\.json),/),
         running: containers.filter(({ state }) => state === 'running').length,
         containers,
       }

@@ -13,11 +13,22 @@ export const projectStart = z.object({
   envFiles: texts,
   /** `image` is set if the tag has moved to another image. `volumes` are the anonymous volumes. */
   services: z
-    .array(z.object({ name: text.regex(/^[\w.][\w.-]*$/), image: text.optional(), volumes: mounts }))
+    .array(
+      z.object({
+        name: text.regex(/^[\w.][\w.-]*$/),
+        image: text.optional(),
+        volumes: mounts,
+        isStopped: z.boolean().optional(),
+        /** The image that the conversion deployed, if the service is a database. */
+        databaseImage: text.optional(),
+      }),
+    )
     .max(1000),
   /** The host paths that the files must mount. */
   paths: texts,
   /** The names of the variables that the files do not set. */
   variables: texts,
+  /** The ID of the conversion's plan. Its revision has the values of `variables`. */
+  planId: text.optional(),
 })
 export type ProjectStart = z.infer<typeof projectStart>

@@ -2,6 +2,9 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { commandLine } from '../../../../shared/actions/index.ts'
 import { preventsStart } from '../../../../shared/compose/planSummary.ts'
+import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import type { Core } from '../../../core/core.ts'
 import { socketOf } from '../../../core/dockerEndpoints/endpoint.ts'
 import type { PrepareReplacement } from '../../stacks/index.ts'
@@ -17,7 +20,8 @@ import { verifyConversion } from './verifyConversion.ts'
 import { findRestartLogin, toRestoreAction } from './restoreProject.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 
-const idsOf = ({ containers }: InspectedProject): string[] => containers.map(({ id }) => id)
+const toKey = ({ containers }: InspectedProject) =>
+  containers.map(({ id, isStopped }) => [id, isStopped]).join()
 
 export const prepareConversion =
   ({ clusters, nodeConnections }: Core): PrepareReplacement =>
@@ -36,7 +40,7 @@ export const prepareConversion =
       findCompose(engine, host, socketOf(clusters.connection(connectionId).endpoint), signal),
     ])
     const undo = toRestoreAction(project, stack, nodeId, Object.keys(source.env))
-    const restart = await findRestartLogin(host, cli, undo, signal)
+    const restart = await findRestartLogin(host, cli, undo, source.env, signal)
     const notices = [
       finding(
         'note',
@@ -64,10 +68,21 @@ export const prepareConversion =
         return { steps: [recordStep, ...createDownSteps(host, cli, project, false)], verify }
       },
       commands: commandLine({ kind: 'compose.down', project: name, volumes: false }),
-      undo,
+      toUndo: ({ plan, services }) => ({
+        ...undo,
+        planId: plan.id,
+        services: undo.services.map((each) => {
+          const { spec = {} } = services.find(({ key }) => key === each.name) ?? {}
+          const image = imageOf(spec)
+          return isDatabaseImage({ image, labels: labelMap.parse(spec['Labels']) })
+            ? { ...each, databaseImage: image }
+            : each
+        }),
+      }),
       check: async ({ services, plan }, each) => {
         const current = await host.engine(each)
-        if (idsOf(await inspectProject(current, name, each)).join() !== idsOf(project).join())
+        const latest = await inspectProject(current, name, each)
+        if (toKey(latest) !== toKey(project))
           throw new AppError(
             'engine.conflict',
             `The containers of ${name} changed after the plan was made.`,
@@ -79,14 +94,17 @@ export const prepareConversion =
         const staying = services.filter((own) =>
           findEligibleNodes(own.name, own.spec, context.nodes).every(({ id }) => id === nodeId),
         )
-        // On its node, a service needs no registry.
-        const findings = plan.findings.filter(
-          ({ code, item }) => code !== 'plan.imageUnresolved' || !staying.some((own) => own.name === item),
+        const differences = await compareWithStack(latest, services, context)
+        // On its node, a service needs no registry. For a shared network, the conversion has its own advice.
+        const findings = plan.findings.filter(({ code, item }) =>
+          ['plan.networkScope', 'plan.nameTaken'].includes(code)
+            ? !differences.some((own) => own.code === 'plan.projectNetwork' && own.item === item)
+            : code !== 'plan.imageUnresolved' || !staying.some((own) => own.name === item),
         )
         return [
           // The project works, so it must not be stopped for a stack that cannot start.
           ...findings.map((own) => (preventsStart(own) ? { ...own, severity: 'error' as const } : own)),
-          ...(await compareWithStack(project, services, context)),
+          ...differences,
           ...notices,
         ]
       },

@@ -1,14 +1,17 @@
 // Reverts a conversion: removes the stack, and starts the project with Compose again.
 import { commandLine, type ActionOf } from '../../../../shared/actions/index.ts'
-import { toComposeCommand } from '../../../../shared/compose/composeCommand.ts'
+import { toComposeCommand, toRestartCommand } from '../../../../shared/compose/composeCommand.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
+import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import { listContainers } from '../../../core/docker/api/containers.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
+import { parseImage } from '../../../core/docker/imageReference.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
@@ -37,6 +40,7 @@ export function toRestoreAction(
   const mounts = containers.flatMap((each) => each.mounts)
   const services = containers.map(({ service, hasTagMoved, exactImage, mounts: own }) => ({
     name: service,
+    isStopped: containers.every((each) => each.service !== service || each.isStopped),
     ...(hasTagMoved && { image: exactImage }),
     volumes: own.flatMap(({ isAnonymous, source, target }) => (isAnonymous ? { source, target } : [])),
   }))
@@ -62,6 +66,7 @@ export async function findRestartLogin(
   host: Host,
   cli: ComposeCli,
   action: RestoreAction,
+  env: Readonly<Record<string, string>>,
   signal: AbortSignal,
 ) {
   const fail = (reason: string) =>
@@ -72,25 +77,50 @@ export async function findRestartLogin(
         hint: 'To go back, remove the stack without its volumes, and start the project as you did before.',
       },
     )
-  if (action.variables.length > 0) return fail(`its files do not set ${formatList(action.variables)}`)
-  const script = `${cli.preamble}\nexport COMPOSE_PROFILES='*'\n${toComposeCommand(action, ['config'], cli.command)}`
+  const lost = action.variables.filter((name) => !Object.hasOwn(env, name))
+  if (lost.length > 0) return fail(`its files do not set ${formatList(lost)}, and no values are saved`)
+  const exports = action.variables.map((name) => shellLine(['export', `${name}=${env[name]}`]))
+  const preamble = [...exports, cli.preamble].join('\n')
+  const script = `${preamble}\nexport COMPOSE_PROFILES='*'\n${toComposeCommand(action, ['config'], cli.command)}`
   for (const asRoot of cli.asRoot ? [true] : [false, true]) {
     const result = await (asRoot
       ? runAsRootIfPossible(host, script, signal)
       : cli.shell.run(script, { signal }))
-    if (result?.code === 0 && action.paths.every((path) => result.stdout.includes(path)))
-      return { ...cli, asRoot }
+    // Compose prints a dollar sign twice.
+    const config = result?.code === 0 ? result.stdout.replaceAll('$$', '$') : null
+    if (config !== null && action.paths.every((path) => config.includes(path)))
+      return { ...cli, preamble, asRoot }
   }
   return fail(`its files in ${action.folder} are unreadable or mount other folders`)
 }
 
-async function prepare(action: RestoreAction, { tools, signal }: ActionContext) {
-  getProjectNode(await tools.clusterState(signal), action.node)
+const findChangedDatabases = ({ stack, services }: RestoreAction, state: ClusterState): string[] =>
+  services.flatMap(({ name, databaseImage }) => {
+    const service = [...state.services.values()].find((each) => each.name === `${stack}_${name}`)
+    if (service === undefined || databaseImage === undefined) return []
+    const [before, now] = [parseImage(databaseImage), parseImage(service.image)]
+    const isSame =
+      before.digest && now.digest
+        ? before.digest === now.digest
+        : before.path === now.path && before.tag === now.tag
+    return isSame
+      ? []
+      : `The image of ${service.name} has changed since the conversion. The older image may not be able to read its data.`
+  })
+
+async function prepare(action: RestoreAction, { tools, signal }: ActionContext<ProjectTools>) {
+  const state = await tools.clusterState(signal)
+  getProjectNode(state, action.node)
+  // Compose may run as root, so it must not get the values of a later deploy, which an operator can choose.
+  const conversion = tools.stacks.revisions
+    .listAll(state.info?.swarmId ?? '', action.stack)
+    .findLast(({ document }) => document.plan !== null && document.plan.id === action.planId)
+  const env = conversion === undefined ? {} : tools.stacks.variables.getKnown(conversion.revision.id)
   const host = await tools.nodeHost(action.node, signal)
   const compose = await findCompose(await host.engine(signal), host, tools.socket, signal)
-  const cli = await findRestartLogin(host, compose, action, signal)
+  const cli = await findRestartLogin(host, compose, action, env, signal)
   if (cli instanceof AppError) throw cli
-  return { host, cli }
+  return { host, cli, warnings: findChangedDatabases(action, state) }
 }
 
 export const restoreProject = defineAction<'compose.restore', ProjectTools>({
@@ -98,7 +128,9 @@ export const restoreProject = defineAction<'compose.restore', ProjectTools>({
   preview: async (action, { tools, signal }) => ({
     title: `Return ${action.project} to Compose?`,
     intro: `The stack will be removed, without its volumes. Compose will start ${action.project} from ${action.folder}, with the data on ${getProjectNode(await tools.clusterState(signal), action.node).hostname}. Later edits, and data that has moved elsewhere, will not carry over.`,
-    consequences: [],
+    consequences: findChangedDatabases(action, await tools.clusterState(signal)).map((text) =>
+      consequence('warn', text, 'Back up the database first.'),
+    ),
     commands: commandLine(action),
     confirm: 'Return to Compose',
     destructive: false,
@@ -106,17 +138,17 @@ export const restoreProject = defineAction<'compose.restore', ProjectTools>({
     note: null,
   }),
   run: async (action, context) => {
-    const { project, stack, services } = action
-    const { host, cli } = await prepare(action, context)
-    const up = toComposeCommand(action, ['up', '-d', ...services.map(({ name }) => name)], cli.command)
+    const { project, stack } = action
+    const { host, cli, warnings } = await prepare(action, context)
+    const up = toRestartCommand(action, cli.command)
     const steps: Step[] = [
       removeStackStep(stack, host, context.tools),
       {
         title: `${cli.command} up`,
         run: (_, signal) =>
-          runCompose(cli, async () => ({ script: `${cli.preamble}\n${up} 2>&1` }), 'up', signal),
+          runCompose(cli, async () => ({ script: `${cli.preamble}\n{ ${up}; } 2>&1` }), 'up', signal),
       },
-      checkContainersStep(project, host),
+      checkContainersStep(action, host),
     ]
     const summary = {
       done: () => `${project} runs with Compose again`,
@@ -125,7 +157,7 @@ export const restoreProject = defineAction<'compose.restore', ProjectTools>({
     return {
       target: { kind: 'stack', id: null, name: stack },
       follow: { kind: 'steps', run: (tools, signal) => runSteps(steps, summary, tools, signal) },
-      warnings: [],
+      warnings,
       undo: null,
       action,
     }
@@ -161,14 +193,19 @@ const removeStackStep = (stack: string, host: Host, tools: ProjectTools): Step =
   },
 })
 
-const checkContainersStep = (project: string, host: Host): Step => ({
+const checkContainersStep = ({ project, services }: RestoreAction, host: Host): Step => ({
   title: 'Check the containers',
   async *run(_, signal) {
     yield { detail: 'Checking that they keep running' }
     await pause(STABLE_MS, signal)
     if (signal.aborted) return { state: 'stopped' }
     const [found] = await listProjects(await host.engine(signal), signal, project)
-    const failed = found?.containers.filter(({ state, exitCode }) => state !== 'running' && exitCode !== 0)
+    const failed = found?.containers.filter(
+      ({ service, state, exitCode }) =>
+        state !== 'running' &&
+        exitCode !== 0 &&
+        !services.some(({ name, isStopped }) => name === service && isStopped),
+    )
     if (failed?.length === 0) return { state: 'done', detail: '' }
     throw new AppError(
       'host.commandFailed',

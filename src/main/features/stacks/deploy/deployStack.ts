@@ -42,6 +42,12 @@ export function deployPlan(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { stack, blocked } = pendingPlan.plan
+  const { role = 'admin', stacks = null } = tools.caller.access ?? {}
+  // The action names only a plan's ID, so its access rules cannot see that it takes a project down.
+  if (pendingPlan.replacement !== undefined && (role !== 'admin' || stacks !== null))
+    return Promise.reject(
+      new AppError('access.denied', 'Only an admin with access to all stacks can convert a Compose project.'),
+    )
   if (blocked) return Promise.reject(blockedError(pendingPlan))
   return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each, turn) =>
     startDeploy(
@@ -140,7 +146,7 @@ export async function startDeploy(
       ),
       ...historyWarnings,
     ],
-    undo: replacement?.undo ?? undo,
+    undo: replacement?.toUndo(pendingPlan) ?? undo,
     action,
     commands: plan.commands,
     onEnd,

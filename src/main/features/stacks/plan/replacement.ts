@@ -10,7 +10,7 @@ import type { PendingPlan } from './pendingPlans.ts'
 export interface Replacement {
   readonly project: ProjectOnNode
   readonly commands: readonly string[]
-  readonly undo: Action
+  toUndo(pending: PendingPlan): Action
   /** `steps` take the project down before the deploy. `verify` checks afterward that the app still responds. */
   start(pending: PendingPlan): { readonly steps: readonly Step[]; readonly verify: SiteGuard }
   /** Returns the plan's findings, and adds its own. Throws if the project has changed. */

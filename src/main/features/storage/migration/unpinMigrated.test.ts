@@ -44,6 +44,15 @@ it('keeps the pin in a file that still has the old volume', async () => {
   expect(result).toContain('remove the pin of wiki from its stack file')
 })
 
+it('fails if the service does not run after the unpinning', async () => {
+  const { result } = await migrate([], () => {
+    swarm.canStart = () => false
+    swarm.scale('wiki', 0)
+    swarm.scale('wiki', 1)
+  })
+  expect(result).toContain('wiki is not running with the new volume')
+})
+
 it('keeps the pin if a deploy has restored the old volume', async () => {
   const deployed = swarm.spec('wiki')
   const { result, constraints } = await migrate([], () => swarm.update('wiki', () => deployed))
