@@ -445,10 +445,11 @@ export class MemorySwarm {
       )
     }
     if (path === '/tasks') {
-      const filters = filtersOf(request, 'service', 'name', 'node', 'desired-state', '_up-to-date')
+      const filters = filtersOf(request, 'service', 'name', 'node', 'desired-state', '_up-to-date', 'label')
       return this.tasks.filter(
         (task) =>
           filters.some('service', (id) => id === task.ServiceID) &&
+          filters.labels('label', labelMap.parse(this.services.get(task.ServiceID)?.Spec['Labels'])) &&
           filters.some('name', (prefix) => task.ID.startsWith(prefix)) &&
           filters.some('node', (id) => id === task.NodeID) &&
           filters.some('desired-state', (state) => state === task.DesiredState),

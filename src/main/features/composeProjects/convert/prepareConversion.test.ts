@@ -3,10 +3,12 @@ import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { MemorySwarm, specOf } from '../../../../testing/engine/memorySwarm.ts'
 import { stub } from '../../../../testing/stub.ts'
+import { runSteps, runToEnd } from '../../../core/actions/steps.ts'
 import * as compose from '../findCompose.ts'
 import * as comparison from './compareWithStack.ts'
 import * as inspection from './inspectProject.ts'
 import { prepareConversion } from './prepareConversion.ts'
+import * as relay from './relayImage.ts'
 
 const { signal } = new AbortController()
 const services = [
@@ -97,10 +99,19 @@ it.each([
 
 it('records the responses first, and takes the project down without its volumes', async () => {
   const { conversion, host } = await prepare()
-  const [record, down] = conversion.start(stub({ services })).steps
+  const [, record, down] = conversion.start(stub({ services }), async () => null).steps
   expect(record?.title).toBe('Record which ports and routes respond')
-  await swarm.settle(Array.fromAsync(down!.run(swarm.steps, signal)))
+  await swarm.settle(runToEnd(down!.run(swarm.steps, signal)))
   expect(host.ran.at(-1)?.script).toMatch(/down --remove-orphans 2>&1$/)
+})
+
+it('stops nothing if the relay’s image cannot be pulled', async () => {
+  vi.spyOn(relay, 'pullRelayImage').mockRejectedValue(new Error('No registry'))
+  const { conversion, host } = await prepare()
+  const { steps } = conversion.start(stub({ services }), async () => null)
+  const updates = runSteps(steps, { done: () => '', describeState: () => '' }, swarm.steps, signal)
+  await expect(swarm.settle(runToEnd(updates))).rejects.toThrow('A step failed')
+  expect(host.ran.filter(({ script }) => script.includes(' down '))).toEqual([])
 })
 
 it('saves the databases’ images for the way back, but no values', async () => {

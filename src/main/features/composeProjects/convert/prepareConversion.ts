@@ -5,6 +5,7 @@ import { preventsStart } from '../../../../shared/compose/planSummary.ts'
 import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
+import type { Step } from '../../../core/actions/steps.ts'
 import type { Core } from '../../../core/core.ts'
 import { socketOf } from '../../../core/dockerEndpoints/endpoint.ts'
 import type { PrepareReplacement } from '../../stacks/index.ts'
@@ -16,6 +17,7 @@ import { finding } from './finding.ts'
 import { inspectProject, type InspectedProject } from './inspectProject.ts'
 import { listTargets } from './listTargets.ts'
 import { probeFromNode } from './probeFromNode.ts'
+import { pullRelayImage } from './relayImage.ts'
 import { verifyConversion } from './verifyConversion.ts'
 import { findRestartLogin, toRestoreAction } from './restoreProject.ts'
 import { findEligibleNodes } from '../../services/index.ts'
@@ -54,7 +56,15 @@ export const prepareConversion =
     ]
     return {
       project: { nodeId, name },
-      start: ({ services }) => {
+      start: ({ services }, logins) => {
+        const pullStep: Step = {
+          title: 'Prepare the node',
+          async *run(_, each) {
+            yield { detail: 'Checking its images' }
+            await pullRelayImage(services, await host.engine(each), logins, each)
+            return { state: 'done', detail: '' }
+          },
+        }
         const { recordStep, verify } = verifyConversion(
           async (tools, each) =>
             listTargets(project, services, {
@@ -65,7 +75,7 @@ export const prepareConversion =
           async (target, each) =>
             probeFromNode(await (host.clientShell?.(each) ?? host.shell(each)), target, each),
         )
-        return { steps: [recordStep, ...createDownSteps(host, cli, project, false)], verify }
+        return { steps: [pullStep, recordStep, ...createDownSteps(host, cli, project, false)], verify }
       },
       commands: commandLine({ kind: 'compose.down', project: name, volumes: false }),
       toUndo: ({ plan, services }) => ({

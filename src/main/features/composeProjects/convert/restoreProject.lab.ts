@@ -65,19 +65,19 @@ describe.skipIf(!canStartLab)('returning to Compose', () => {
 
     const converted = await swarmdeck.runToEnd(connectionId, await planConversion(80))
     expect(converted.state, formatOperation(converted)).toBe('converged')
-    expect(converted.steps[0]).toMatchObject({ state: 'done', detail: 'port 8090' })
+    expect(converted.steps[1]).toMatchObject({ state: 'done', detail: 'port 8090' })
     const returned = await swarmdeck.runToEnd(connectionId, converted.undo!)
     expect(returned.state, formatOperation(returned)).toBe('converged')
     expect(await sh('docker inspect -f {{.State.Status}} shop-web-1 shop-admin-1')).toBe('running\ncreated')
     expect(await sh('docker exec shop-web-1 env')).toContain(`KEY=${env.KEY}`)
     expect(JSON.stringify([converted, returned])).not.toContain('$secret')
 
-    // docker-proxy still accepts connections, although nothing listens on the container's port.
+    // The task runs, but nothing listens on its port 81.
     const { id: operationId } = await swarmdeck.run(connectionId, await planConversion(81))
     await eventually(
       async () =>
-        expect((await handlers.actions.get({ operationId }, context)).detail).toBe(
-          'Waiting for port 8090 (no response)',
+        expect((await handlers.actions.get({ operationId }, context)).detail).toContain(
+          'Waiting for port 8090',
         ),
       90_000,
     )

@@ -42,5 +42,7 @@ it.each(['converged', 'failed'] as const)('ends a conversion as %s if its check 
   })
   const { tools, signal } = swarm.context()
   const updates = runDeploySteps(pending, { secrets: {}, configs: {} }, tools, swarm.steps, signal)
-  expect((await swarm.settle(Array.fromAsync(updates))).map((each) => each.state)).toEqual(['running', state])
+  const states = []
+  for await (const status of updates) states.push(status.state)
+  expect(states).toEqual(['running', state])
 })

@@ -230,7 +230,7 @@ export function runDeploySteps(
     },
   })
 
-  const replacement = pendingPlan.replacement?.start(pendingPlan)
+  const replacement = pendingPlan.replacement?.start(pendingPlan, logins)
   const steps = inPhases([
     ...folders.map((folder) => [createFolderStep(folder)]),
     ...(replacement?.steps ?? []).map((step) => [step]),

@@ -3,6 +3,7 @@ import type { Action } from '../../../../shared/actions/index.ts'
 import { sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
 import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { PendingPlan } from './pendingPlans.ts'
@@ -12,7 +13,10 @@ export interface Replacement {
   readonly commands: readonly string[]
   toUndo(pending: PendingPlan): Action
   /** `steps` take the project down before the deploy. `verify` checks afterward that the app still responds. */
-  start(pending: PendingPlan): { readonly steps: readonly Step[]; readonly verify: SiteGuard }
+  start(
+    pending: PendingPlan,
+    logins: ActionTools['logins'],
+  ): { readonly steps: readonly Step[]; readonly verify: SiteGuard }
   /** Returns the plan's findings, and adds its own. Throws if the project has changed. */
   check(pending: PendingPlan, signal: AbortSignal): Promise<PlanFinding[]>
 }
