@@ -27,8 +27,19 @@ export async function checkLocalNetworks(
     const users = containers.filter((each) => each.networks.includes(network))
     const others = users.filter(({ project }) => project !== name).map((each) => each.name)
     if (others.length === users.length) continue
-    if (driver !== 'bridge') {
-      findings.push(refuseProject(name, [`its addresses on the ${driver} network ${network}`]))
+    const attachments = await Promise.all(
+      users.map(async (each) => ({
+        ...each,
+        ...(await readDetails(engine, each.id, signal)).networks[network],
+      })),
+    )
+    // Only on a local network does IPAMConfig mean that the user chose the address.
+    const fixed = attachments.find(({ IPAMConfig }) => IPAMConfig?.IPv4Address || IPAMConfig?.IPv6Address)
+    if (driver !== 'bridge' || fixed !== undefined) {
+      findings.push({
+        ...refuseProject(fixed?.name ?? name, [`its IP address on the ${driver} network ${network}`]),
+        item: network,
+      })
       continue
     }
     if (others.length === 0 && owner === name) continue
@@ -46,13 +57,12 @@ export async function checkLocalNetworks(
       ...(getPath(raw, 'Internal') === true ? ['--internal'] : []),
       network,
     ]
-    const connect = await Promise.all(
-      users.map(async (each) => {
-        const aliases = (await readDetails(engine, each.id, signal)).networks[network]?.Aliases ?? []
-        const flags = aliases.filter((alias) => alias !== each.name).map((alias) => `--alias=${alias}`)
-        return ['network', 'connect', ...flags, network, each.name]
-      }),
-    )
+    const connect = attachments.map((each) => {
+      const flags = (each.Aliases ?? [])
+        .filter((alias) => alias !== each.name)
+        .map((alias) => `--alias=${alias}`)
+      return ['network', 'connect', ...flags, network, each.name]
+    })
     const message = `A stack cannot join the bridge network ${network}${others.length > 0 ? `, which ${name} shares with ${formatList(others)}` : ''}.`
     const hint = [
       `Recreate ${network} as an overlay network, which restarts its containers.`,

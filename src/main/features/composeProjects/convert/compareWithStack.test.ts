@@ -127,6 +127,11 @@ it.each<[string, Partial<typeof unchanged>, string[]]>([
   ['it is privileged', { hostConfig: { Privileged: true } }, UNSUPPORTED],
   ['it uses a VPN container', { hostConfig: { NetworkMode: 'container:f00' } }, UNSUPPORTED],
   ['it has a fixed address', { attachment: { IPAMConfig: { IPv6Address: 'fd00::2' } } }, UNSUPPORTED],
+  [
+    'an overlay assigned its address',
+    { attachment: { IPAMConfig: { IPv4Address: '10.0.1.5' } }, network: { Name: 'unused' } },
+    [],
+  ],
   ['it has an address on the LAN', { network: { Driver: 'macvlan' } }, UNSUPPORTED],
   ['another project shares the bridge', { otherProjectNetwork: 'front' }, ['error plan.projectNetwork']],
   ['the bridge is external', { network: { Labels: {} } }, ['error plan.projectNetwork']],

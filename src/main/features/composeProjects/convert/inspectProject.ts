@@ -115,7 +115,7 @@ export async function readDetails(engine: Engine, id: string, signal: AbortSigna
 }
 
 /** Lists the container's settings that Swarm cannot provide. */
-function listUnsupportedNeeds({ HostConfig, NetworkSettings }: z.infer<typeof containerRecord>): string[] {
+function listUnsupportedNeeds({ HostConfig }: z.infer<typeof containerRecord>): string[] {
   const needs = {
     'a device': ['Devices', 'DeviceRequests', 'DeviceCgroupRules'].some(
       (key) => listOf(HostConfig[key]).length > 0,
@@ -123,9 +123,6 @@ function listUnsupportedNeeds({ HostConfig, NetworkSettings }: z.infer<typeof co
     'privileged mode': HostConfig['Privileged'] === true,
     'another container’s namespace': ['NetworkMode', 'PidMode', 'IpcMode'].some((key) =>
       textOf(HostConfig[key]).startsWith('container:'),
-    ),
-    'a fixed IP address': Object.values(NetworkSettings?.Networks ?? {}).some(
-      ({ IPAMConfig }) => IPAMConfig?.IPv4Address || IPAMConfig?.IPv6Address,
     ),
   }
   return Object.entries(needs).flatMap(([need, isNeeded]) => (isNeeded ? need : []))
