@@ -45,6 +45,7 @@ it.each([
   ['one', 'two', 'host', ['plan.hostPortMoves']],
   ['one', 'one', 'host', []],
   [null, 'one', 'host', []],
+  ['removed', 'one', 'host', []],
   ['one', null, 'ingress', []],
 ])('checks a pin that changes from %s to %s with a port in %s mode', async (from, to, mode, codes) => {
   expect(await codesOf(specOn(from, publish('host')), specOn(to, publish(mode)))).toEqual(codes)

@@ -80,6 +80,18 @@ describe.skipIf(!canStartLab)('the port relay', () => {
     expect(await probe()).toEqual(before)
   })
 
+  it('returns after the stack is stopped and started', async () => {
+    await succeed({ kind: 'stack.stop', stack: 'shop' })
+    await succeed({ kind: 'stack.start', stack: 'shop' })
+    await expectResponse()
+  })
+
+  it('warns that a second replica cannot get the host port', async () => {
+    const action = { kind: 'service.scale', service: 'shop_echo', replicas: 2 } as const
+    const preview = await swarmdeck.app.handlers.actions.preview({ connectionId, action }, swarmdeck.context)
+    expect(JSON.stringify(preview.consequences)).toContain('node1 already uses port 8002/tcp')
+  })
+
   it('starts while the service is stopped, replaces a stale socket, and follows an update', async () => {
     await sh(
       'docker service scale shop_echo=0; docker kill $(docker ps -qf label=com.docker.swarm.service.name=shop_port-relay)',

@@ -276,3 +276,13 @@ it('copies a path that is mounted both read-only and writable as written data', 
   addDb([{ ...folder('/srv/app', true), Target: '/view' }, ...files])
   expect((await plan()).record.paths).toEqual([{ path: '/srv/app', use: 'write', isLeft: true }])
 })
+
+it('warns that a host port moves with its service', async () => {
+  const Ports = [
+    { PublishedPort: 80, TargetPort: 80, PublishMode: 'host' },
+    { PublishedPort: 81, TargetPort: 81 },
+  ]
+  swarm.add('db', { mounts: data, spec: { EndpointSpec: { Ports } } })
+  const { consequences } = await swarm.settle(previewMove(action, swarm.context()))
+  expect(JSON.stringify(consequences)).toContain('db will stop responding on port 80/tcp of node1.')
+})

@@ -6,6 +6,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
+import { publishedPorts } from '../../services/index.ts'
 import { withStackFiles } from '../migration/migrationPreview.ts'
 import { SHARE_BEFORE_PREFIX } from '../replaceData/replaceShareContents.ts'
 import { estimateCopy } from './estimateCopy.ts'
@@ -88,10 +89,11 @@ export function describeRelay({ relayReason, seconds }: CopyEstimate): Consequen
   ]
 }
 
-function describeServices({ services, requested, nodes: { target } }: MovePlan): Consequence[] {
+function describeServices({ services, requested, nodes: { source, target } }: MovePlan): Consequence[] {
   return services.flatMap(({ raw, moved: { name, replicas, constraints } }) => {
     const removed = constraints.source.filter((each) => !constraints.target.includes(each))
     const otherVersions = readDatabaseRecord(labelMap.parse(raw.Spec['Labels']))?.others ?? []
+    const ports = publishedPorts(name, raw.Spec).flatMap(({ port, host }) => (host ? port : []))
     return [
       ...(raw === requested
         ? []
@@ -103,6 +105,15 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
           : `${name} will stop briefly, then start on ${target.hostname}.`,
         `The service will use the placement constraint ${constraints.target.at(-1)}${removed.length === 0 ? '' : ` instead of ${removed.join(', ')}`}.`,
       ),
+      ...(ports.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `${name} will stop responding on port ${formatList(ports)} of ${source.hostname}.`,
+              `A host port moves with its service. Point its clients to ${target.hostname}.`,
+            ),
+          ]),
       ...otherVersions
         .filter(({ node }) => node !== target.hostname)
         .map(({ volume, node }) =>
