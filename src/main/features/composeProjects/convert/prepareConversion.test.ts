@@ -99,8 +99,11 @@ it.each([
 
 it('records the responses first, and takes the project down without its volumes', async () => {
   const { conversion, host } = await prepare()
-  const [, record, down] = conversion.start(stub({ services }), async () => null).steps
-  expect(record?.title).toBe('Record which ports and routes respond')
+  const { steps, mayBeDown } = conversion.start(stub({ services }), async () => null)
+  const [, record, down] = steps
+  expect(mayBeDown()).toBe(false)
+  await runToEnd(record!.run(swarm.steps, signal))
+  expect(mayBeDown()).toBe(true)
   await swarm.settle(runToEnd(down!.run(swarm.steps, signal)))
   expect(host.ran.at(-1)?.script).toMatch(/down --remove-orphans 2>&1$/)
 })

@@ -65,7 +65,7 @@ export const prepareConversion =
             return { state: 'done', detail: '' }
           },
         }
-        const { recordStep, verify } = verifyConversion(
+        const { recordStep, verify, hasRecorded } = verifyConversion(
           async (tools, each) =>
             listTargets(project, services, {
               engine: await host.engine(each),
@@ -75,7 +75,11 @@ export const prepareConversion =
           async (target, each) =>
             probeFromNode(await (host.clientShell?.(each) ?? host.shell(each)), target, each),
         )
-        return { steps: [pullStep, recordStep, ...createDownSteps(host, cli, project, false)], verify }
+        return {
+          steps: [pullStep, recordStep, ...createDownSteps(host, cli, project, false)],
+          verify,
+          mayBeDown: hasRecorded,
+        }
       },
       commands: commandLine({ kind: 'compose.down', project: name, volumes: false }),
       toUndo: ({ plan, services }) => ({

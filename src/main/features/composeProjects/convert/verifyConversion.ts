@@ -18,9 +18,10 @@ const PARALLEL_PROBES = 3
 export function verifyConversion(
   listTargets: (tools: StepTools, signal: AbortSignal) => Promise<Target[]>,
   probe: (target: Probe, signal: AbortSignal) => Promise<{ rank: number; text: string }>,
-): { recordStep: Step; verify: SiteGuard } {
+) {
   const expected: Array<Target & { rank: number }> = []
   const silent: string[] = []
+  let hasRecorded = false
 
   async function record(target: Target, signal: AbortSignal): Promise<void> {
     let best = { ...target, ...(await probe(target, signal)) }
@@ -55,6 +56,7 @@ export function verifyConversion(
           },
         )
       }
+      hasRecorded = true
       return expected.length === 0
         ? { state: 'skipped', detail: 'No port or route responds' }
         : { state: 'done', detail: formatList(expected.map(({ name }) => name)) }
@@ -94,5 +96,5 @@ export function verifyConversion(
     }
     return { state: 'stopped', detail: 'Stopped before all ports and routes responded' }
   }
-  return { recordStep, verify }
+  return { recordStep, verify, hasRecorded: () => hasRecorded }
 }

@@ -271,7 +271,7 @@ export function runDeploySteps(
       }
     },
     describeState: () =>
-      `${pendingPlan.replacement ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
+      `${replacement?.mayBeDown() ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
   }
   const updates = withSiteGuard(runSteps(steps, summary, tools, signal), replacement?.verify, signal)
   return confirmSpecs(updates, pendingPlan, tools, signal)

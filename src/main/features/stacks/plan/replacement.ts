@@ -16,7 +16,7 @@ export interface Replacement {
   start(
     pending: PendingPlan,
     logins: ActionTools['logins'],
-  ): { readonly steps: readonly Step[]; readonly verify: SiteGuard }
+  ): { readonly steps: readonly Step[]; readonly verify: SiteGuard; readonly mayBeDown: () => boolean }
   /** Returns the plan's findings, and adds its own. Throws if the project has changed. */
   check(pending: PendingPlan, signal: AbortSignal): Promise<PlanFinding[]>
 }
