@@ -12,6 +12,7 @@ import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
 import { queryNodes } from '../nodes/index.ts'
 import { describeServices, inspectProject } from './convert/inspectProject.ts'
 import { readProjectFiles } from './convert/readProjectFiles.ts'
+import { recoverVariables } from './convert/recoverVariables.ts'
 import { getProjectNode } from './projectNode.ts'
 
 const NODE_TIMEOUT_MS = 8000
@@ -67,8 +68,10 @@ export function standaloneHandlers(deps: StandaloneDeps): Handlers['standalone']
         constraint: constraintFor(node, state.nodes),
         folder: found.folder,
       }
+      const { source, unread } = await readProjectFiles(host, found, signal)
       return {
-        ...(await readProjectFiles(host, found, signal)),
+        source: { ...source, env: recoverVariables(source, found) },
+        unread,
         project: { nodeId, name, ...location, services: describeServices(found) },
       }
     },

@@ -14,9 +14,10 @@ const containers = [
     Id: 'web',
     Image: 'web',
     Labels: router('Shop'),
-    Ports: [bind('0.0.0.0', 8000), bind('::', 8000), bind('127.0.0.2', 8001), bind('', 53, 'udp'), bind('')],
+    Ports: [bind('0.0.0.0', 8000), bind('::', 8000), bind('127.0.0.2', 8001), bind('', 53, 'udp')],
   },
   { Id: 'db', Image: 'redis:8', Ports: [bind('127.0.0.1', 7000)] },
+  { Id: 'otherProxy', Image: 'traefik:v3', Ports: [bind('')] },
   { Id: 'wiki', Image: 'wiki', Labels: router('wiki') },
   { Id: 'proxy', Image: 'traefik:v3', Ports: [bind('0.0.0.0', 80), bind('0.0.0.0', 8443), bind('')] },
 ]

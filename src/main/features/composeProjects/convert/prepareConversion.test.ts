@@ -31,6 +31,7 @@ function setContainers(fields: object) {
     id: key,
     service: key,
     mounts: [],
+    labels: {},
     ports: [],
     isStopped: false,
     ...fields,

@@ -43,7 +43,7 @@ describe.skipIf(!canStartLab)('returning to Compose', () => {
       )
       const request = { connectionId, stack: 'shop' }
       const { source } = await handlers.stacks.adapt(
-        { ...request, source: { ...own, env }, project, choices: {} },
+        { ...request, source: own, project, choices: {} },
         context,
       )
       const files = source.files.map((file) => ({

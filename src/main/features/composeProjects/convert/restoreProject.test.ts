@@ -14,7 +14,13 @@ const toAction = (...containers: object[]) =>
       folder: '/opt/shop',
       files: ['compose.yaml'],
       envFiles: [],
-      containers: containers.map((each) => ({ service: 'db', mounts: [], isStopped: false, ...each })),
+      containers: containers.map((each) => ({
+        service: 'db',
+        mounts: [],
+        labels: {},
+        isStopped: false,
+        ...each,
+      })),
     }),
     'shop',
     'id-node1',
@@ -64,7 +70,13 @@ it('starts Compose only after the stack’s last container has exited', async ()
   swarm.node1.addContainer('slow', [], 'running', inStack)
   swarm.node1.addContainer('unrelated', [])
   setTimeout(() => swarm.node1.containers.delete('slow') && swarm.record('exit slow'), 60_000)
-  expect(await setUp().restore()).toBe(SUCCESS)
+  const { context, restore } = setUp()
+  const { history } = context.tools.stacks
+  const release = vi.fn<() => Promise<void>>()
+  const lock = { ...history.createLock('', '', ''), release }
+  vi.spyOn(history, 'createLock').mockReturnValue(lock)
+  expect(await restore()).toBe(SUCCESS)
+  expect(release).toHaveBeenCalledOnce()
   expect(swarm.services.size).toBe(0)
   expect(swarm.events.slice(-2)).toEqual(['exit slow', 'compose up'])
 })
@@ -101,6 +113,28 @@ it('leaves a service stopped if all its containers were', async () => {
     SUCCESS,
   )
   expect(host.ran.at(-1)?.script).toMatch(/up --no-start db admin && .* up -d --no-deps db;/)
+})
+
+it('runs a finished task again only if a running service waits for it', () => {
+  const dependencies = {
+    db: 'admin:service_started:false,seed',
+    seed: 'migrate',
+    migrate: 'gone',
+    admin: 'init',
+    init: 'gone',
+  }
+  const { services } = toAction(
+    ...Object.entries(dependencies).map(([service, awaited]) => ({
+      service,
+      isStopped: service !== 'db',
+      labels: { 'com.docker.compose.depends_on': `${awaited}:service_completed_successfully:false` },
+    })),
+  )
+  expect(services.flatMap(({ name, isStopped }) => (isStopped ? name : []))).toEqual(['admin', 'init'])
+})
+
+it('keeps the stack if the node has left the swarm', async () => {
+  expect(await setUp().restore({ ...action, node: 'gone' })).toMatch(/^refused.*no longer in the swarm/)
 })
 
 it('keeps the stack unless the files mount all the same folders', async () => {

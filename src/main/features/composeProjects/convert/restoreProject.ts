@@ -38,9 +38,16 @@ export function toRestoreAction(
 ): RestoreAction {
   const { name, folder, files, envFiles, containers } = project
   const mounts = containers.flatMap((each) => each.mounts)
+  const started = new Set(containers.flatMap(({ service, isStopped }) => (isStopped ? [] : service)))
+  // A finished migration runs again, because the start order depends on it. The loop also visits added names.
+  for (const service of started) {
+    const label = containers.find((each) => each.service === service)?.labels['com.docker.compose.depends_on']
+    for (const awaited of label?.match(/[^,:]+(?=:service_completed_successfully)/g) ?? [])
+      started.add(awaited)
+  }
   const services = containers.map(({ service, hasTagMoved, exactImage, mounts: own }) => ({
     name: service,
-    isStopped: containers.every((each) => each.service !== service || each.isStopped),
+    isStopped: !started.has(service),
     ...(hasTagMoved && { image: exactImage }),
     volumes: own.flatMap(({ isAnonymous, source, target }) => (isAnonymous ? { source, target } : [])),
   }))

@@ -15,7 +15,7 @@ const loseConnection = (): never => {
 }
 
 const convert = (
-  target: Target,
+  target: Target | Target[],
   before: () => Responses,
   after: (ms: number) => Responses,
   signal = new AbortController().signal,
@@ -24,7 +24,7 @@ const convert = (
     let respond: typeof after = before
     const startedAt = Date.now()
     const { recordStep, verify } = verifyConversion(
-      async () => [target],
+      async () => [target].flat(),
       async ({ url = 'tcp' }) => {
         const text = respond(Date.now() - startedAt)[url.replace(/:.*/, '')] ?? 'none'
         return { rank: RANK[text], text }
@@ -88,6 +88,17 @@ it('expects nothing that did not respond under Compose', async () => {
     state: 'converged',
     isUnverified: true,
   })
+})
+
+it('fails for a lost site, even if another port never responded', async () => {
+  const targets = [route, { ...port, isDatabase: true }]
+  expect(
+    await convert(
+      targets,
+      () => ({ http: 'ok' }),
+      () => ({}),
+    ),
+  ).toMatchObject({ state: 'failed' })
 })
 
 it('fails if a check cannot run', async () => {
