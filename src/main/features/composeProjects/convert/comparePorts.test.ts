@@ -32,6 +32,7 @@ it.each<[string, ...Parameters<typeof compare>]>([
   ['a new port', null, publish(), ''],
   ['another number', {}, publish({ PublishedPort: 82 }), ''],
   ['a random number', {}, publish({ PublishedPort: 0 }), ''],
+  ['a fixed number instead of a random one', { published: 32_768 }, publish(), ''],
   ['another protocol', { protocol: 'udp' }, publish(), ''],
   ['the routing mesh', {}, publish({ PublishMode: 'ingress' }), ''],
   ['a loopback port that becomes public', LOOPBACK, publish(), '127.0.0.1:81:web:80'],

@@ -1,3 +1,5 @@
+import { pack } from 'tar-stream'
+import { buffer } from 'node:stream/consumers'
 import { expect, it, onTestFinished } from 'vitest'
 import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../../testing/state/samples.ts'
@@ -19,12 +21,16 @@ const unchanged = {
   planned: {},
   plannedSource: 'blog_data',
   plannedNetworks: ['front'],
+  labels: {},
+  lookup: {},
+  fileWrittenAt: '2026-01-01',
   key: 'web',
   replicas: 1,
   constraints: ['node.hostname==node1'],
   taggedImage: 'sha256:running',
   otherProjectNetwork: 'other',
 }
+const anonymous = { Name: 'f'.repeat(64) }
 const projectLabel = (name: string) => ({ 'com.docker.compose.project': name })
 
 async function compare(changes: Partial<typeof unchanged>) {
@@ -56,6 +62,9 @@ async function compare(changes: Partial<typeof unchanged>) {
     Mounts: [{ Type: 'volume', Name: 'blog_data', Destination: '/data', RW: true, ...given.mount }],
     ...given.inspected,
   })
+  const archive = pack()
+  archive.entry({ name: 'data/file', mtime: new Date(given.fileWrittenAt) }, 'text')
+  archive.finalize()
   const fake = await fakeEngine(
     bodiesByPath({
       '/networks': [
@@ -63,11 +72,17 @@ async function compare(changes: Partial<typeof unchanged>) {
         { Name: 'other', Driver: 'bridge' },
       ],
       '/images/web/json': { Id: given.taggedImage },
-      '/images/sha256:running/json': { Id: 'sha256:running', Config: { Env: ['PATH=/bin'] } },
+      '/images/sha256:running/json': {
+        Id: 'sha256:running',
+        Created: '2026-02-01',
+        Config: { Env: ['PATH=/bin'] },
+      },
       '/containers/json': [
         { ...listed('blog', 'front'), ...given.listed },
         listed('proxy', given.otherProjectNetwork),
       ],
+      '/containers/blog/archive': await buffer(archive),
+      [`/volumes/${anonymous.Name}`]: { CreatedAt: '2026-04-01' },
       '/containers/blog/json': inspected('blog'),
       '/containers/proxy/json': inspected('proxy'),
     }),
@@ -79,16 +94,27 @@ async function compare(changes: Partial<typeof unchanged>) {
     Networks: given.plannedNetworks.map((Target) => ({ Target })),
     Placement: { Constraints: given.constraints },
   }
-  const spec = { Name: 'blog_web', Mode: { Replicated: { Replicas: given.replicas } }, TaskTemplate }
+  const spec = {
+    Name: 'blog_web',
+    Labels: given.labels,
+    Mode: { Replicated: { Replicas: given.replicas } },
+    TaskTemplate,
+  }
   const context = { engine: fake.engine, node, nodes, signal: new AbortController().signal }
   const project = await inspectProject(fake.engine, 'blog', context.signal)
-  return compareWithStack(project, [stub({ key: given.key, name: 'blog_web', spec })], context)
+  return compareWithStack(
+    project,
+    [stub({ key: given.key, name: 'blog_web', spec, lookup: stub(given.lookup) })],
+    context,
+  )
 }
 
 const folder = { Type: 'bind', Name: '', Source: '/srv/blog' }
 const unhealthy = { Status: 'Up 2 days (unhealthy)' }
 const crashing = { listed: { State: 'restarting' }, inspected: { State: { ExitCode: 3 } } }
 const routedThrough = (network: string) => ({ Labels: { 'traefik.docker.network': network } })
+const RELAY = { 'swarmdeck.relay': 'outer' }
+const notFound = { failure: 'notFound' }
 const UNSUPPORTED = ['error plan.projectUnsupported']
 
 it.each<[string, Partial<typeof unchanged>, string[]]>([
@@ -98,7 +124,35 @@ it.each<[string, Partial<typeof unchanged>, string[]]>([
   ['the volume differs', { plannedSource: 'other_data' }, ['error plan.projectData']],
   ['a folder is left behind', { mount: folder }, ['error plan.projectData']],
   ['a read-only folder is left behind', { mount: { ...folder, RW: false } }, []],
-  ['an anonymous volume is a cache', { mount: { Name: 'f'.repeat(64), Destination: '/cache' } }, []],
+  [
+    'an anonymous volume is a cache',
+    { mount: { ...anonymous, Destination: '/cache' }, fileWrittenAt: '2026-03-01' },
+    [],
+  ],
+  ['an anonymous volume has only the image’s files', { mount: anonymous }, []],
+  [
+    'an anonymous volume has data',
+    { mount: anonymous, fileWrittenAt: '2026-03-01' },
+    ['error plan.projectData'],
+  ],
+  ['the folder is disposable', { mount: folder, labels: { 'swarmdeck.data.disposable': '/data' } }, []],
+  ['a system path is left behind', { mount: { ...folder, Source: '/var/run/docker.sock' } }, []],
+  ['a tmpfs is left behind', { mount: { Type: 'tmpfs', Name: '' } }, []],
+  ['the running digest can be pulled', { planned: { Image: 'web@sha256:running' } }, []],
+  ['another digest can be pulled', { planned: { Image: 'web@sha256:other' } }, ['error plan.projectImage']],
+  [
+    'the running digest is gone',
+    { planned: { Image: 'web@sha256:running' }, lookup: notFound },
+    ['error plan.projectImage'],
+  ],
+  ['the relay’s image is on the node', { labels: RELAY, lookup: notFound }, []],
+  ['the relay’s image can be pulled', { labels: RELAY, planned: { Image: 'web@sha256:running' } }, []],
+  [
+    'the relay’s image is missing',
+    { labels: RELAY, planned: { Image: 'nginx' }, lookup: notFound },
+    ['error plan.relayImage', 'error plan.projectImage'],
+  ],
+  ['the container runs again after a crash', { inspected: crashing.inspected }, []],
   ['the service is not pinned', { constraints: [] }, ['error plan.projectData']],
   ['the tag has moved', { taggedImage: 'sha256:newer' }, ['error plan.projectImage']],
   [
