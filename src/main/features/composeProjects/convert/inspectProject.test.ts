@@ -16,7 +16,7 @@ async function inspect(statuses: string[], { tagged = 'sha256:old', RepoDigests 
       })),
       '/containers/a/json': {
         Image: 'sha256:old',
-        Config: { Image: 'web', Healthcheck: { Test: ['CMD', 'check'] } },
+        Config: { Image: 'web:1', Healthcheck: { Test: ['CMD', 'check'] } },
         HostConfig: { PortBindings: { '53/udp': [{ HostPort: '' }] } },
         NetworkSettings: {
           Ports: {
@@ -25,7 +25,7 @@ async function inspect(statuses: string[], { tagged = 'sha256:old', RepoDigests 
           },
         },
       },
-      '/images/web/json': { Id: tagged },
+      '/images/web:1/json': { Id: tagged },
       '/images/sha256:old/json': { Id: 'sha256:old', RepoDigests },
     }),
   )
@@ -60,9 +60,9 @@ it('lists the port that Docker chose once', async () => {
 })
 
 it.each([
-  ['was built', {}, 'web'],
-  ['was pulled', { RepoDigests: ['mirror.test/library/web@sha256:0', 'web@sha256:1'] }, 'web@sha256:1'],
-  ['has lost its tag', { tagged: 'sha256:new' }, 'web@sha256:old'],
+  ['was built', {}, 'web:1'],
+  ['was pulled', { RepoDigests: ['mirror.test/library/web@sha256:0', 'web@sha256:1'] }, 'web:1@sha256:1'],
+  ['has lost its tag', { tagged: 'sha256:new' }, 'web:1@sha256:old'],
 ])('names the running image if it %s', async (_, images, exactImage) => {
   expect(await inspect(['Up'], images)).toMatchObject([{ exactImage }])
 })
