@@ -3,16 +3,14 @@ import type { FreshLab } from './freshLab.ts'
 
 const REGISTRY = 'registry.lab:5000'
 
-/** The lab's kernel may lack IPVS, so the services use host ports and dnsrr. */
 const BLOG_FILE = `services:
   web:
     build: ./web
     restart: unless-stopped
     stop_grace_period: 1s
     depends_on: [db]
-    ports: [{ target: 80, published: 8080, mode: host }]
+    ports: ['8080:80']
     volumes: ['./uploads:/uploads', './blog.conf:/etc/blog.conf:ro']
-    deploy: { endpoint_mode: dnsrr }
   db:
     image: ${REGISTRY}/postgres:latest
     container_name: blog-db
@@ -20,7 +18,6 @@ const BLOG_FILE = `services:
     environment:
       POSTGRES_PASSWORD: \${DB_PASSWORD}
     volumes: ['dbdata:/var/lib/postgresql/data']
-    deploy: { endpoint_mode: dnsrr }
 volumes:
   dbdata:
 `

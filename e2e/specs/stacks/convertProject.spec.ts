@@ -65,9 +65,9 @@ test.describe('on a worker that has pulled a newer image', () => {
       test.setTimeout(900_000)
       const blog = composeBlog(machines)
       await blog.start({ isPulled: true })
-      // Swarm cannot run a privileged container, so web will crash.
+      // The running container works, but a new one crashes while the lock exists.
       await blog.sh(
-        `cd /opt/blog; sed -i 's|^    build: .*|&\\n    command: [sh, -c, "mount -t tmpfs none /tmp \\&\\& sleep 9999"]\\n    privileged: true|' compose.yaml; docker compose up -d --no-deps web`,
+        `cd /opt/blog; sed -i 's|^    build: .*|&\\n    command: [sh, -c, "busybox mkdir /uploads/.lock \\&\\& httpd -f -h /www"]|' compose.yaml; docker compose up -d --no-deps web`,
       )
       await cli('node2', 'swarm', 'init', '--advertise-addr', machines.address('node2'))
       await cli(
@@ -84,12 +84,11 @@ test.describe('on a worker that has pulled a newer image', () => {
       const stack = new StackScreen(screen)
 
       await screen.button('Convert to a stack…').click(longTimeout)
-      await screen.main.locator('[data-id="services.web"]').getByRole('combobox').click(longTimeout)
-      await screen.page.locator('[role=option][value=accept]').click()
-      await screen.button('Review and deploy').click()
+      await screen.button('Review and deploy').click(longTimeout)
       await screen.button('Convert blog').click(longTimeout)
       await expect(stack.outcome).toHaveAttribute('data-state', 'failed', longTimeout)
       await blog.sql('INSERT INTO posts VALUES (1001)')
+      await blog.sh(`cd /opt/blog; sed -i /command:/d compose.yaml`)
       await screen.button('Return to Compose…').click()
       await screen.dialog.getByRole('button', { name: 'Return to Compose', exact: true }).click(longTimeout)
       await expect(screen.button('Return to Compose…')).toBeHidden(longTimeout)
