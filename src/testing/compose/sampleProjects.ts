@@ -1,16 +1,18 @@
-// Small Compose projects, each with probes from outside. Compose gives the expected answers, so a deploy or a
-// conversion must give the same ones, or have said in its plan what differs.
+// Small Compose projects, each with probes from outside. Compose gives the expected answers, so a conversion
+// must give the same ones. So must a deploy, unless its plan has said what differs.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
 export interface Probe {
   readonly port: number
   readonly path?: string
+  /** The request's Host header. */
+  readonly domain?: string
   /** Requests 127.0.0.1 on the host, instead of the host's address from another computer. */
   readonly isLoopback?: boolean
   /** The response's body under Compose, or null if nothing answers. */
   readonly answer: string | null
-  /** The code of the finding that announces another answer in a swarm. */
+  /** The code of the finding that announces another answer after a deploy. */
   readonly differs?: string
 }
 
@@ -20,13 +22,19 @@ export interface SampleProject {
   readonly probes: readonly Probe[]
   /** The services that Swarm cannot run. */
   readonly refused?: readonly string[]
+  /** The shell script that starts the project in its folder, if `docker compose up` is not enough. */
+  readonly start?: string
+  /** After a conversion, its traffic passes through a virtual IP, which needs IPVS. */
+  readonly needsVip?: boolean
+  /** The codes of the warnings in its conversion's plan. */
+  readonly warnings?: readonly string[]
 }
 
-const WEB = 'registry.lab:5000/web:1.0'
+export const WEB = 'registry.lab:5000/web:1.0'
 const POSTGRES = 'registry.lab:5000/postgres:15'
 /** The lab's images ignore SIGTERM. */
-const STOP = 'stop_grace_period: 1s'
-const SERVE = 'exec httpd -f -p 80 -h /www'
+export const STOP = 'stop_grace_period: 1s'
+export const SERVE = 'exec httpd -f -p 80 -h /www'
 
 const cgi = (script: string): string =>
   `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'\n${script}\n`
@@ -65,7 +73,7 @@ export const sampleProjects: readonly SampleProject[] = [
     ],
   },
   {
-    // Neither the migration nor the app tries again, so the row shows that they started in order.
+    // The migration never tries again and the app reads the table once, so the row shows that they started in order.
     name: 'notes',
     files: {
       'compose.yaml': `x-app: &app
@@ -83,24 +91,27 @@ services:
   migrate:
     <<: *app
     restart: "no"
-    command: [psql, -c, "SELECT pg_sleep(3); INSERT INTO notes VALUES ('migrated')"]
+    command: [psql, -c, "SELECT pg_sleep(3); INSERT INTO notes VALUES ('migrated') ON CONFLICT DO NOTHING"]
     depends_on: { db: { condition: service_healthy } }
   web:
     <<: *app
     ports: ["8103:80"]
-    command: [sh, -c, "psql -Atc 'TABLE notes' >/www/index.html 2>&1; exec busybox httpd -f -p 80 -h /www"]
+    command: [sh, -c, "psql -Atc 'TABLE notes' >/www/index.html && exec busybox httpd -f -p 80 -h /www"]
     depends_on: { migrate: { condition: service_completed_successfully } }
 volumes:
   data:
 `,
       '.env': 'DB_PASSWORD=sample-password\n',
-      'schema.sql': 'CREATE TABLE notes (text text);\n',
+      'schema.sql': 'CREATE TABLE notes (text text PRIMARY KEY);\n',
       Dockerfile: `FROM ${POSTGRES}\nCOPY --from=${WEB} /bin/busybox /usr/bin/\nWORKDIR /www\n`,
     },
     probes: [{ port: 8103, answer: 'migrated' }],
+    // The app's image inherits PostgreSQL's VOLUME.
+    warnings: ['plan.anonymousVolume', 'plan.anonymousVolume', 'plan.databasePort'],
   },
   {
     name: 'proxy',
+    needsVip: true,
     files: {
       'compose.yaml': `services:
   proxy:
@@ -130,6 +141,7 @@ networks:
   },
   {
     name: 'loopback',
+    needsVip: true,
     files: {
       'compose.yaml': `services:\n  web: { image: ${WEB}, ports: ["127.0.0.1:8106:80", "8107:80"], ${STOP} }\n`,
     },
@@ -313,11 +325,12 @@ export interface ProbeTarget {
 
 /** Returns the response's body, or null if no host answers. */
 export async function sendProbe(
-  { port, path = '/', isLoopback }: Probe,
+  { port, path = '/', domain, isLoopback }: Probe,
   target: ProbeTarget,
 ): Promise<string | null> {
+  const header = domain === undefined ? '' : `Host: ${domain}\\r\\n`
   for (const address of target.addresses) {
-    const request = `exec 3<>/dev/tcp/${isLoopback ? '127.0.0.1' : address}/${port} && printf 'GET ${path} HTTP/1.0\\r\\n\\r\\n' >&3 && cat <&3`
+    const request = `exec 3<>/dev/tcp/${isLoopback ? '127.0.0.1' : address}/${port} && printf 'GET ${path} HTTP/1.0\\r\\n${header}\\r\\n' >&3 && cat <&3`
     const response = await target.run(isLoopback ? address : null, [
       'sh',
       '-c',

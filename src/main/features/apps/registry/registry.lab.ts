@@ -1,6 +1,5 @@
 // Tests the built-in registry on the lab swarm. The registry's two images are built from the Debian packages
 // docker-registry and nginx.
-import { execFileSync } from 'node:child_process'
 import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -20,21 +19,13 @@ import {
 } from '../../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
+import { packProgram } from '../../../../testing/lab/substituteImages.ts'
 import { passwordFile, relayImage, storeFolder, storeImage } from './registryStackFiles.ts'
-
-/** Arguments: $1 is a program on this computer, and $2 its name in the image. Prints the image's files as a tar archive. */
-const makeImageScript = `set -e; PATH=$PATH:/usr/sbin
-root=$(mktemp -d); cd "$root"; mkdir -p bin etc tmp run var/log/nginx var/lib/nginx
-cp "$(command -v "$1")" "bin/$2"; cp /bin/busybox bin/
-for library in $(ldd "bin/$2" | grep -o '/[^ ]*'); do cp --parents -L "$library" .; done
-for applet in $(busybox --list); do [ -e "bin/$applet" ] || ln -s busybox "bin/$applet"; done
-grep -E '^(root|nobody):' /etc/passwd >etc/passwd; grep -E '^(root|nogroup):' /etc/group >etc/group
-tar -c .; rm -r "$root"`
 
 /** Builds the images locally, because the lab cannot pull from Docker Hub. */
 function installImages(node: number): void {
   const make = (program: string, name: string, image: string, command: string) => {
-    const tar = execFileSync('sh', ['-c', makeImageScript, 'sh', program, name], { maxBuffer: 2 ** 28 })
+    const tar = packProgram(program, name)
     labInput(tar, 'exec', `node${node}`, 'docker', 'import', '-c', `CMD ${command}`, '-', image)
   }
   make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
