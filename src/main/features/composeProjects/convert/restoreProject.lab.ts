@@ -1,4 +1,4 @@
-// Tests a conversion that loses its port, and the way back with the real Compose.
+// Tests a conversion that loses its site, and the way back with the real Compose.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { canStartLab, freshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -11,7 +11,7 @@ const FILE = `services:
     image: registry.lab:5000/web:1.0
     stop_grace_period: 1s
     ports: [{ published: 8090, target: 80, mode: host }]
-    volumes: [./files:/files]
+    volumes: [./files:/files, './empty:/unused:ro']
     environment: ['KEY=\${KEY:?}']
     depends_on: [admin]
   admin: { image: registry.lab:5000/web:1.0, stop_grace_period: 1s }`
@@ -36,7 +36,7 @@ describe.skipIf(!canStartLab)('returning to Compose', () => {
       'mkdir "$1"; cd "$1"; echo "$2" >compose.yaml; KEY=$3 docker compose -p shop up -d; docker stop shop-admin-1',
     )
 
-    async function planConversion(target: number) {
+    async function planConversion(mountPoint: string) {
       const { project, source: own } = await handlers.standalone.readProject(
         { connectionId, nodeId, name: 'shop' },
         context,
@@ -48,7 +48,7 @@ describe.skipIf(!canStartLab)('returning to Compose', () => {
       )
       const files = source.files.map((file) => ({
         ...file,
-        text: file.text.replace('target: 80', `target: ${target}`),
+        text: file.text.replace('/unused', mountPoint),
       }))
       const { id } = await handlers.stacks.plan(
         {
@@ -63,7 +63,7 @@ describe.skipIf(!canStartLab)('returning to Compose', () => {
       return { kind: 'stack.deploy', stack: 'shop', plan: id } as const
     }
 
-    const converted = await swarmdeck.runToEnd(connectionId, await planConversion(80))
+    const converted = await swarmdeck.runToEnd(connectionId, await planConversion('/unused'))
     expect(converted.state, formatOperation(converted)).toBe('converged')
     expect(converted.steps[1]).toMatchObject({ state: 'done', detail: 'port 8090' })
     const returned = await swarmdeck.runToEnd(connectionId, converted.undo!)
@@ -72,12 +72,12 @@ describe.skipIf(!canStartLab)('returning to Compose', () => {
     expect(await sh('docker exec shop-web-1 env')).toContain(`KEY=${env.KEY}`)
     expect(JSON.stringify([converted, returned])).not.toContain('$secret')
 
-    // The task runs, but nothing listens on its port 81.
-    const { id: operationId } = await swarmdeck.run(connectionId, await planConversion(81))
+    // The task runs, but an empty folder hides its site.
+    const { id: operationId } = await swarmdeck.run(connectionId, await planConversion('/www'))
     await eventually(
       async () =>
         expect((await handlers.actions.get({ operationId }, context)).detail).toContain(
-          'Waiting for port 8090',
+          'Waiting for port 8090 (HTTP 404)',
         ),
       90_000,
     )
