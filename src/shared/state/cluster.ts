@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { action } from '../actions/index.ts'
 import { siteCause } from '../model/apps/app.ts'
+import { findingKind } from './findingKinds.ts'
 import { linkState } from '../model/connection.ts'
 import { network } from '../model/swarm/network.ts'
 import { swarmNode } from '../model/swarm/node.ts'
@@ -40,46 +41,7 @@ export type ClusterInfo = z.infer<typeof clusterInfo>
 /** A problem or an ongoing activity in a cluster. `link` is the object to open for details. */
 export const healthReason = z.object({
   severity: z.enum(['degraded', 'critical']),
-  kind: z.enum([
-    'quorumLost',
-    'quorumTight',
-    'managerUnreachable',
-    'addressGone',
-    'nodeDown',
-    'nodeLeft',
-    'nodeLabels',
-    'nodeDraining',
-    'nodePaused',
-    'serviceDown',
-    'crashLooping',
-    'serviceDegraded',
-    'dataLeft',
-    'updatePaused',
-    'rolledBack',
-    'serviceUpdating',
-    'diskFull',
-    'memoryFull',
-    'memoryNearLimit',
-    'throttled',
-    'outOfMemory',
-    'clockApart',
-    'certificateEnds',
-    'versionsApart',
-    'namesShared',
-    'networkBroken',
-    'meshMissing',
-    'notBackedUp',
-    'shareHung',
-    'shareFull',
-    'shareSplit',
-    'siteDown',
-    'siteCertificate',
-    'dataNotInVolume',
-    'hostAccess',
-    'engineBug',
-    'mountMissing',
-    'nodeCloned',
-  ]),
+  kind: findingKind,
   /** Identifies the affected object if `link` is null. For a network share, this is the share's server or volume. */
   subject: z.string().optional(),
   /** The component that is failing. Set if `kind` is `siteDown` or `siteCertificate`. */

@@ -2,25 +2,7 @@
 // needed, because rule names are stored, sent to webhooks, and compared when rules are copied to the
 // always-on host.
 import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { FindingKind } from './observation.ts'
-
-/** The kinds of finding that no default rule watches, each with the reason. */
-interface FindingsWithoutAlert {
-  quorumTight: '“Node down” reports the missing manager.'
-  addressGone: '“Node down” fires for the other nodes, and names this cause.'
-  nodeCloned: 'The alerts of the node’s services name this cause.'
-  nodeLeft: 'A rule for nodeDown also fires for it.'
-  diskFull: '“Disk filling” fires earlier.'
-  nodeDraining: 'It is intentional.'
-  nodeLabels: 'It is a suggestion. A service that needs a label has its own alert.'
-  nodePaused: 'It is intentional.'
-  serviceUpdating: 'It is intentional, and becomes updatePaused if it stalls.'
-  rolledBack: 'The previous version keeps running, and “Deploy failed” reports the cause.'
-  versionsApart: 'It is normal during an upgrade. engineBug covers the harmful combinations.'
-  namesShared: 'It is a suggestion.'
-  notBackedUp: 'It is a suggestion. “Automation failed” reports a backup rule that does not work.'
-  hostAccess: 'SSH access to nodes is optional. A backup that needs it fails with its own alert.'
-}
+import type { FindingKind, FindingWithoutAlert } from '../../../shared/state/findingKinds.ts'
 
 const rule = <When extends AlertRule['when']>(
   id: string,
@@ -82,9 +64,9 @@ const rules = [
 ]
 
 type WatchedFinding = Extract<(typeof rules)[number]['when'], { kind: 'finding' }>['findings'][number]
-type SilentFinding = Exclude<FindingKind, WatchedFinding | keyof FindingsWithoutAlert>
+type SilentFinding = Exclude<FindingKind, WatchedFinding | FindingWithoutAlert>
 
-/** A type error here names a kind of finding that has neither a rule nor an entry in `FindingsWithoutAlert`. */
+/** A type error here names a kind of finding that has neither a rule nor a `noAlert` reason in `findingKinds.ts`. */
 export const defaultAlertRules: [SilentFinding] extends [never] ? AlertRule[] : SilentFinding = rules
 
 /** A channel gets a new default rule if it gets all the others. Without monitoring, any channel would be silent. */

@@ -1,39 +1,13 @@
 // Describes the conditions of alert rules.
 import type { AlertRule } from '../../../shared/state/alert.ts'
-
-type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
+import { FINDING_KINDS, type FindingKind } from '../../../shared/state/findingKinds.ts'
 
 /** Labels for the health problems that can trigger an alert. */
-export const FINDING_LABELS: Partial<Record<Finding, string>> = {
-  quorumLost: 'the quorum is lost',
-  quorumTight: 'the quorum would be lost if one more manager failed',
-  managerUnreachable: 'a manager is unreachable',
-  addressGone: 'a node’s address has changed',
-  nodeCloned: 'a node has a clone',
-  nodeDown: 'a node is down',
-  networkBroken: 'packets between nodes are lost',
-  meshMissing: 'a node lacks the routing mesh for a published port',
-  engineBug: 'a known Docker bug breaks a network',
-  serviceDown: 'a service has no running tasks',
-  crashLooping: 'a service is crash looping',
-  serviceDegraded: 'a service runs too few replicas',
-  mountMissing: 'a share or disk is not mounted',
-  dataLeft: 'a service runs without its data',
-  dataNotInVolume: 'a database’s data is not in its volume',
-  updatePaused: 'a service update stopped',
-  diskFull: 'a disk is nearly full',
-  shareHung: 'a network share is not responding',
-  shareSplit: 'a volume points to more than one share',
-  shareFull: 'a network share is nearly full',
-  siteDown: 'a site is down',
-  siteCertificate: 'a site’s certificate expires soon',
-  memoryFull: 'a node has no memory left',
-  memoryNearLimit: 'a service is close to its memory limit',
-  outOfMemory: 'a service ran out of memory',
-  throttled: 'a CPU limit slows a service down',
-  clockApart: 'a node’s clock is wrong',
-  certificateEnds: 'a certificate expires soon',
-}
+export const FINDING_LABELS: Partial<Record<FindingKind, string>> = Object.fromEntries(
+  Object.entries(FINDING_KINDS).flatMap(([kind, { condition }]) =>
+    condition === null ? [] : [[kind, condition]],
+  ),
+)
 export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
 
 /** For example, `Fires if a node is down (for 1 min), only on node3`. */

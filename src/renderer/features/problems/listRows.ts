@@ -1,6 +1,7 @@
 // Prepares problems for display, and builds the rows that are listed below them but not counted.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
+import { FINDING_KINDS } from '../../../shared/state/findingKinds.ts'
 import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
@@ -59,15 +60,8 @@ interface UncountedSources {
 const MAX_RELATED_FINDINGS = 3
 const MAX_LISTED_SERVICES = 8
 const RECOVERED_VISIBLE_MS = 3_600_000
-const ONGOING_STATUSES: Readonly<Partial<Record<HealthReason['kind'], Status>>> = {
-  nodeDraining: 'hold',
-  nodePaused: 'hold',
-  serviceUpdating: 'busy',
-  rolledBack: 'busy',
-}
 
-const isAdvice = ({ kind }: HealthReason): boolean =>
-  ['versionsApart', 'namesShared', 'notBackedUp', 'engineBug', 'clockApart'].includes(kind)
+const isAdvice = ({ kind }: HealthReason): boolean => FINDING_KINDS[kind].ongoing === 'suggestion'
 
 /** Whether these findings matter depends on the provider's firewall and network, which Swarmdeck cannot see. */
 const isExposureHint = ({ kind }: ExposureFinding): boolean =>
@@ -93,9 +87,12 @@ export function buildUncountedGroups(sources: UncountedSources) {
     ]),
   )
   const suggestions = buildSuggestions(sources, listed)
-  const ongoing = (cluster.health?.ongoing ?? [])
-    .filter((each) => !isAdvice(each) && !listed.has(each.link?.id ?? ''))
-    .map((each) => toLine(each, ONGOING_STATUSES[each.kind] ?? 'idle', connectionId))
+  const ongoing = (cluster.health?.ongoing ?? []).flatMap((each) => {
+    const status = FINDING_KINDS[each.kind].ongoing
+    return status === 'suggestion' || listed.has(each.link?.id ?? '')
+      ? []
+      : toLine(each, status, connectionId)
+  })
   for (const { subject } of ongoing) if (subject !== null) listed.add(subject.id)
   const recovered = events.flatMap((event) => {
     const isRecent = event.tone === 'bad' && now - Date.parse(event.at) <= RECOVERED_VISIBLE_MS
