@@ -43,6 +43,6 @@ it.each(['converged', 'failed'] as const)('ends a conversion as %s if its check 
   const { tools, signal } = swarm.context()
   const updates = runDeploySteps(pending, { secrets: {}, configs: {} }, tools, swarm.steps, signal)
   const states = []
-  for await (const status of updates) states.push(status.state)
-  expect(states).toEqual(['running', state])
+  for await (const status of updates) states.push(status.state, status.steps.at(-1)?.state)
+  expect(states).toEqual(['running', 'running', state, state === 'failed' ? 'failed' : 'done'])
 })

@@ -6,7 +6,6 @@ import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
-import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import { watchRemoval } from '../../../core/actions/watchRemoval.ts'
 import {
   watchServiceUpdate,
@@ -32,6 +31,7 @@ import { createVolumeWithFiles } from '../../storage/index.ts'
 import { applyObject, createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
 import { confirmSpecs } from './confirmSpecs.ts'
+import { withConversionCheck } from './withConversionCheck.ts'
 import type { NetworkNames } from '../../services/index.ts'
 import type { PendingPlan, DesiredObject, DesiredService } from '../plan/pendingPlans.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
@@ -273,7 +273,7 @@ export function runDeploySteps(
     describeState: () =>
       `${replacement?.mayBeDown() ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
   }
-  const updates = withSiteGuard(runSteps(steps, summary, tools, signal), replacement?.verify, signal)
+  const updates = withConversionCheck(runSteps(steps, summary, tools, signal), replacement?.verify, signal)
   return confirmSpecs(updates, pendingPlan, tools, signal)
 }
 
