@@ -83,6 +83,12 @@ export async function readCluster(
     exitsOf: exitsOf(info.swarmId),
   }
   const base = withServices(withNetworks(withNodes(empty, nodes), networks), services, null, now)
+  const toResult = (snapshot: FeedSnapshot): SyncResult => {
+    // If a task started or exited between the two reads, the next poll must see its service as changed.
+    for (const { id, running } of services)
+      if (snapshot.state.services.get(id)?.running !== running) fingerprints.set(id, '')
+    return { snapshot, marks: fingerprints }
+  }
   if (onlyStack !== undefined) {
     const { state } = base
     const active = await requestAllTasks(engine, signal, {
@@ -95,10 +101,7 @@ export async function readCluster(
       state.nodes,
       signal,
     )
-    return {
-      snapshot: await runInSlices(withAllTasks(base, new Map([...others, ...own]), now)),
-      marks: fingerprints,
-    }
+    return toResult(await runInSlices(withAllTasks(base, new Map([...others, ...own]), now)))
   }
   const publishPreview = async (): Promise<void> => {
     const unhealthy = [...base.state.services.values()]
@@ -112,7 +115,7 @@ export async function readCluster(
     isSlow && earlyTasks === null && !needsAll() ? await readUnstableServiceTasks(engine, base, signal) : null
   if (unstableTasks !== null) {
     const snapshot = await runInSlices(withAllTasks(base, unstableTasks, now))
-    return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks: fingerprints }
+    return toResult({ ...snapshot, state: { ...snapshot.state, partial: true } })
   }
   if (isSlow) await publishPreview()
   const tasksResponse = earlyTasks ?? requestAllTasks(engine, signal)
@@ -120,7 +123,7 @@ export async function readCluster(
   reading.catch(() => {})
   const isLate = (await waitAtMost(reading, PREVIEW_DELAY_MS, signal)) === undefined
   if (isLate && !isSlow && !signal.aborted) await publishPreview()
-  return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks: fingerprints }
+  return toResult(await runInSlices(withAllTasks(base, await reading, now)))
 }
 
 /**
@@ -183,7 +186,7 @@ function mergeChunks(base: FeedSnapshot, chunks: readonly FeedSnapshot[]): FeedS
 async function readServices(
   engine: Engine,
   signal: AbortSignal,
-): Promise<{ readonly services: readonly Service[]; readonly marks: ReadonlyMap<string, string> }> {
+): Promise<{ readonly services: readonly Service[]; readonly marks: Map<string, string> }> {
   const services: Service[] = []
   const fingerprints = new Map<string, string>()
   for await (const items of await streamRawServices(engine, signal))

@@ -21,7 +21,7 @@ interface Entry {
   /** Consecutive polls without a change. */
   unchangedPolls: number
   fastPollUntil: number
-  /** True if the service has changed since its last poll. Stays set until it is polled. */
+  /** True if the service has changed. Stays set until a poll finds its tasks unchanged. */
   isDirty: boolean
 }
 
@@ -53,7 +53,8 @@ export class TaskPollScheduler {
   done(id: string, now: number, changed: boolean): void {
     const entry = this.#entry(id)
     entry.readAt = now
-    entry.isDirty = false
+    // A task that has just started may exit before Docker's replica counts are read. They would then show no change.
+    entry.isDirty = changed
     entry.unchangedPolls = changed ? 0 : entry.unchangedPolls + 1
   }
 
