@@ -14,7 +14,7 @@ export const HOST_NGINX_CONFIG = proxyConfig(8120, '127.0.0.1:8121')
 export const runningProjects: readonly SampleProject[] = [
   {
     name: 'site',
-    needsVip: true,
+    needsIpvs: true,
     files: {
       'compose.yaml': `services:
   web:
@@ -36,7 +36,7 @@ volumes:
   {
     // nginx resolves the name once, and exits if it is unknown.
     name: 'wiki',
-    needsVip: true,
+    needsIpvs: true,
     files: {
       'compose.yaml': `services:
   proxy:

@@ -24,8 +24,8 @@ export interface SampleProject {
   readonly refused?: readonly string[]
   /** The shell script that starts the project in its folder, if `docker compose up` is not enough. */
   readonly start?: string
-  /** After a conversion, its traffic passes through a virtual IP, which needs IPVS. */
-  readonly needsVip?: boolean
+  /** After a conversion, it uses a virtual IP, or has a port that the routing mesh must not expose. */
+  readonly needsIpvs?: boolean
   /** The codes of the warnings in its conversion's plan. */
   readonly warnings?: readonly string[]
 }
@@ -111,7 +111,7 @@ volumes:
   },
   {
     name: 'proxy',
-    needsVip: true,
+    needsIpvs: true,
     files: {
       'compose.yaml': `services:
   proxy:
@@ -141,7 +141,7 @@ networks:
   },
   {
     name: 'loopback',
-    needsVip: true,
+    needsIpvs: true,
     files: {
       'compose.yaml': `services:\n  web: { image: ${WEB}, ports: ["127.0.0.1:8106:80", "8107:80"], ${STOP} }\n`,
     },

@@ -1,5 +1,5 @@
 // Each sample project gives the same answers under Compose, as a stack, after a reboot and back under Compose.
-// The projects that need virtual IPs are in sameAnswers.vm.ts.
+// The projects that need IPVS are in sameAnswers.vm.ts.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -22,7 +22,7 @@ import {
 import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { importImage, packProgram, pipeToLab } from '../../../../testing/lab/substituteImages.ts'
 
-const projects = [...sampleProjects, ...runningProjects].filter(({ needsVip }) => !needsVip)
+const projects = [...sampleProjects, ...runningProjects].filter(({ needsIpvs }) => !needsIpvs)
 const convertible = projects.filter(({ refused }) => refused === undefined)
 
 /** In another working directory, the container runs but does not listen. */

@@ -1,4 +1,4 @@
-// Like sameAnswers.lab.ts, for the projects that need virtual IPs. Only the VM's kernel is sure to have them.
+// Like sameAnswers.lab.ts, for the projects that need IPVS. Only the VM's kernel is sure to have it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ProjectServer } from '../../../../testing/compose/projectServer.ts'
 import { HOST_NGINX_CONFIG, runningProjects } from '../../../../testing/compose/runningProjects.ts'
@@ -9,6 +9,7 @@ import {
   cleanVm,
   hasVm,
   inVm,
+  isEngine20,
   nfsServer,
   nodeAddress,
   onNode,
@@ -17,7 +18,7 @@ import {
   vmApp,
 } from '../../../../testing/lab/vmLab.ts'
 
-const projects = [...sampleProjects, ...runningProjects].filter(({ needsVip }) => needsVip)
+const projects = [...sampleProjects, ...runningProjects].filter(({ needsIpvs }) => needsIpvs)
 
 const pipeToServer: PipeToHost = (input, ...command) => pipeToVm(input, 'lab.sh', 'exec', 'node1', ...command)
 const target: ProbeTarget = {
@@ -34,7 +35,8 @@ function installHostNginx(): void {
   pipeToServer(packProgram('nginx'), 'sh', '-ec', script, HOST_NGINX_CONFIG)
 }
 
-describe.skipIf(!hasVm)('the sample projects', { timeout: 2 * VM_TIMEOUT_MS }, () => {
+// The nodes with Engine 20.10 have no Compose.
+describe.skipIf(!hasVm || isEngine20())('the sample projects', { timeout: 2 * VM_TIMEOUT_MS }, () => {
   let swarmdeck: LabApp
   let server: ProjectServer
 
