@@ -16,3 +16,11 @@ it.each([
   onTestFinished(() => fake.close())
   expect(await listProjects(fake.engine, new AbortController().signal)).toMatchObject([{ files }])
 })
+
+it.each(['healthy', 'unhealthy', 'health: starting'])('reads the status “%s”', async (text) => {
+  const Labels = { 'com.docker.compose.project': 'shop', 'com.docker.compose.oneoff': 'False' }
+  const fake = await fakeEngine(() => ({ body: [{ Id: 'web', Labels, Status: `Up 2 hours (${text})` }] }))
+  onTestFinished(() => fake.close())
+  const [project] = await listProjects(fake.engine, new AbortController().signal)
+  expect(project?.containers[0]?.health).toBe(text.replace('health: ', ''))
+})

@@ -13,9 +13,9 @@ let fake: FakeEngine
 afterEach(() => fake.close())
 
 /** Starts a project with one image. Credentials for registry.lab are saved. */
-async function up(image: string, hostOutput = '') {
+async function up(image: string, hostOutput = '', containers: object[] = []) {
   fake = await fakeEngine(({ path }) => ({
-    body: path === '/info' ? { ID: 'ABCD' } : path === '/auth' ? { Status: 'Login Succeeded' } : [],
+    body: path === '/info' ? { ID: 'ABCD' } : path === '/auth' ? { Status: 'Login Succeeded' } : containers,
   }))
   const found = 'command=docker compose\nversion=2.40\nid=ABCD\n'
   const host = fakeHost({ engine: fake.engine, run: () => ({ stdout: `${found}${hostOutput}` }) })
@@ -45,6 +45,7 @@ it('passes saved credentials on stdin and never displays them', async () => {
   const { ran, shown } = await up('registry.lab/web:1')
   const auth = Buffer.from('ops:hidden').toString('base64')
   expect(ran.at(-1)?.input).toContain(`"registry.lab":{"auth":"${auth}"}`)
+  expect(ran.at(-1)?.script).toContain('DOCKER_CONFIG')
   expect(shown).toContain('Compose will pull images with the saved credentials for registry.lab')
   expect(shown).toContain('The saved credentials for registry.lab are passed to Compose')
   for (const text of [shown, ...ran.map(({ script }) => script)]) {
@@ -67,6 +68,18 @@ it('previews unset variables and kept files, and reports removed files', async (
   expect(shown).toContain('TAG has no value')
   expect(shown).toContain('old.conf and .env will stay on the host')
   expect(shown).toContain('; old.conf was removed from the host')
+})
+
+it.each([
+  ['/opt/shop', true],
+  ['/data/swarmdeck/projects/shop', false],
+])('warns before replacing a project from %s: %s', async (folder, warns) => {
+  const Labels = {
+    'com.docker.compose.project': 'shop',
+    'com.docker.compose.oneoff': 'False',
+    'com.docker.compose.project.working_dir': folder,
+  }
+  expect((await up('nginx', '', [{ Id: 'web', Labels }])).shown.includes(folder)).toBe(warns)
 })
 
 it('shows --build in the command only if there is something to build', async () => {
