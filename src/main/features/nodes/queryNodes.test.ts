@@ -72,3 +72,18 @@ it('reports a plain timeout on a node without shares', async () => {
 it('runs no command on a node that responds', async () => {
   expect(await queryNode(share, async () => [])).toEqual({ error: null, commands: 0 })
 })
+
+it('does not build a partial result for each node, or delay the final one', async ({ signal }) => {
+  const nodes = Array.from({ length: 500 }, (_, index) => sampleNode({ id: String(index) }))
+  const start = Date.now()
+  const query = (_: Engine, { id }: { id: string }) =>
+    new Promise((resolve) => setTimeout(resolve, start + Number(id) - Date.now()))
+  const tools = { nodeHost: async () => fakeHost({ engine: fake.engine }) }
+  const times: number[] = []
+  const read = async () => {
+    for await (const _ of queryNodes({ nodes, tools, subject: '', timeoutMs: 15_000, query }, signal))
+      times.push(Date.now() - start)
+  }
+  await Promise.all([read(), vi.runAllTimersAsync()])
+  expect(times).toEqual([0, 100, 200, 300, 400, 499])
+})

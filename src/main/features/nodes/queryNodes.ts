@@ -12,9 +12,11 @@ import { findShareHang } from '../../core/state/health/shareMounts.ts'
 
 const MAX_CONCURRENT_NODES = 8
 /**
- * Throttles partial results. If the caller takes 10 ms to process a result, the next one is delayed by 50 ms.
+ * Throttles partial results. If the caller takes 40 ms to process a result, the next one is delayed by 200 ms.
  */
 const YIELD_PAUSE_FACTOR = 5
+/** Each partial result lists all nodes, so one result per node would take quadratic time. */
+const MIN_YIELD_PAUSE_MS = 100
 /**
  * Check a node's network shares this long before its query times out. A hung share can block Docker, and the
  * timeout error should name that cause.
@@ -107,10 +109,8 @@ export async function* queryNodes<T>(
         ended,
       }
       if (ended || signal.aborted) return
-      await Promise.all([
-        next,
-        Promise.race([all, pause(YIELD_PAUSE_FACTOR * (performance.now() - yieldedAt), stopSignal)]),
-      ])
+      const pauseMs = Math.max(MIN_YIELD_PAUSE_MS, YIELD_PAUSE_FACTOR * (performance.now() - yieldedAt))
+      await Promise.all([next, Promise.race([all, pause(pauseMs, stopSignal)])])
     }
   } finally {
     controller.abort()
