@@ -63,8 +63,17 @@ export async function readBody(
     throw new AppError('input.invalid', 'The body is not valid JSON.', { cause })
   }
   if (!isRecord(value)) throw new AppError('input.invalid', 'The body is not a JSON object.')
+  if (isDeeperThan(value, MAX_BODY_DEPTH))
+    throw new AppError('input.invalid', `The body is nested more than ${MAX_BODY_DEPTH} levels deep.`)
   return value
 }
+
+const MAX_BODY_DEPTH = 200
+
+const isDeeperThan = (value: unknown, levels: number): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  (levels === 0 || Object.values(value).some((each) => isDeeperThan(each, levels - 1)))
 
 /** Null if the body is too large. */
 export async function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer | null> {

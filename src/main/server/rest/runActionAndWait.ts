@@ -45,7 +45,7 @@ export interface Wait {
 }
 
 export const waitQuery = z.object({
-  wait: z.coerce.number('Enter a number of seconds.').min(0).max(3600).optional(),
+  wait: z.coerce.number('Enter a number of seconds, from 0 to 3600.').min(0).max(3600).optional(),
 })
 export const operationQuery = connectionQuery.extend(waitQuery.shape)
 

@@ -31,13 +31,19 @@ it('reads env files but no mounted files, and uses root only if needed', async (
 
 it.each([
   ['missing', hostWith({})],
-  ['truncated', hostWith({ 'compose.yaml': '#'.repeat(700 * 1024 + 1) })],
   ['on a node without a shell', fakeHost({})],
 ])('reports a Compose file that is %s', async (_, host) => {
   expect(await readProjectFiles(host, project, signal)).toMatchObject({
     unread: project.files,
     source: { files: [{ text: '' }] },
   })
+})
+
+it('names the limit if a file is too large', async () => {
+  const host = hostWith({ 'compose.yaml': 'configs: { a: { file: big } }', big: '#'.repeat(700 * 1024 + 1) })
+  const { source, unread } = await readProjectFiles(host, project, signal)
+  expect(unread).toEqual(['big (over the limit of 700 KiB)'])
+  expect(source.files).toHaveLength(1)
 })
 
 it('does not mistake a lost connection for a missing file', async () => {

@@ -12,18 +12,23 @@ import type { InspectedProject } from './inspectProject.ts'
 const MAX_FILE_BYTES = 700 * 1024
 const MAX_FILES = 100
 
-/** A Compose file that cannot be read is empty, and is listed in `unread`. The editor reports other missing files. */
+/** A Compose file that cannot be read is empty. `unread` lists it, and any file that is too large. */
 export async function readProjectFiles(
   host: Host,
   { folder, files: paths, envFiles }: Pick<InspectedProject, 'folder' | 'files' | 'envFiles'>,
   signal: AbortSignal,
 ): Promise<{ source: StackSource; unread: string[] }> {
   const files = new Map<string, StackFile>()
-  const unread: string[] = []
-  const read = (path: string) => readFile(host, posix.resolve('/', folder, path), signal)
+  const unread = new Map<string, string>()
+  const read = async (path: string) => {
+    const bytes = await readFile(host, posix.resolve('/', folder, path), signal)
+    if (bytes === null || bytes.length <= MAX_FILE_BYTES) return bytes
+    unread.set(path, `${path} (over the limit of ${MAX_FILE_BYTES / 1024} KiB)`)
+    return null
+  }
   for (const path of paths.length > 0 ? paths : ['compose.yaml']) {
     const bytes = await read(path)
-    if (bytes === null) unread.push(path)
+    if (bytes === null && !unread.has(path)) unread.set(path, path)
     // Relative paths in all of these files start at the project's folder.
     const name = posix.basename(path)
     const key = files.has(name) ? `${files.size}-${name}` : name
@@ -42,7 +47,10 @@ export async function readProjectFiles(
       if (bytes !== null) files.set(path, stackFileOf(path, bytes))
     },
   })
-  return { source: { files: [...files.values()], compose, env: {}, profiles: [] }, unread }
+  return {
+    source: { files: [...files.values()], compose, env: {}, profiles: [] },
+    unread: [...unread.values()],
+  }
 }
 
 async function readFile(host: Host, path: string, signal: AbortSignal): Promise<Buffer | null> {
@@ -54,8 +62,7 @@ async function readFile(host: Host, path: string, signal: AbortSignal): Promise<
     const own = await (await host.shell(signal)).run(script, { signal })
     const result =
       own.code === 0 || own.code === MISSING ? own : await runAsRootIfPossible(host, script, signal)
-    const bytes = result?.code === 0 ? Buffer.from(result.stdout, 'base64') : null
-    return bytes !== null && bytes.length <= MAX_FILE_BYTES ? bytes : null
+    return result?.code === 0 ? Buffer.from(result.stdout, 'base64') : null
   } catch (error) {
     if (error instanceof AppError && error.code === 'host.noShell') return null
     throw error

@@ -186,11 +186,11 @@ export function EditStep(props: EditStepProps) {
       />
       {props.notice}
       {draft.unread?.[0] !== undefined &&
-        source.compose.some((each) => !findSourceFile(source, each)?.text) && (
+        check?.problems.some(({ severity }) => severity === 'error') !== false && (
           <div className={classes.banner} role="status">
             <span>
-              Swarmdeck could not read {draft.unread.join(', ')} on {draft.project?.hostname}. Paste the
-              content here, and set the variables.
+              Swarmdeck could not read {draft.unread.join(', ')} on {draft.project?.hostname}. Add the content
+              here.
             </span>
           </div>
         )}
