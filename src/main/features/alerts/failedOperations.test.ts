@@ -40,10 +40,13 @@ async function watch(...states: ClusterState[]) {
   return results()
 }
 
-it('does not take a failed build for a problem of its stack', () => {
-  record('stack.build')
-  expect(check()).toEqual([])
-})
+it.each(['stack.build', 'terminal.open', 'port.forward'])(
+  'does not take a failed %s for a problem of its stack',
+  (what) => {
+    record(what)
+    expect(check()).toEqual([])
+  },
+)
 
 it('describes a failure in sentences, until it expires', () => {
   record('stack.deploy')

@@ -35,6 +35,9 @@ export const UPDATE_ACTIONS = new Set([
   'service.scale',
 ])
 
+/** These change no service, and their user sees the error. */
+const IGNORED_ACTIONS = new Set(['stack.build', 'terminal.open', 'port.forward'])
+
 interface FailureSources {
   readonly audit: AuditLog
   readonly state: Pick<ClusterState, 'synced' | 'services' | 'nodes'>
@@ -45,8 +48,7 @@ interface FailureSources {
 
 export function findFailures(connectionId: string, sources: FailureSources): WorkCheck[] {
   const attempts = listFailures(sources.audit, connectionId).flatMap((entry): WorkCheck | [] => {
-    // A build changes no service, and the person who waits for it sees the error.
-    if (entry.who === RULE_USER || entry.what === 'stack.build') return []
+    if (entry.who === RULE_USER) return []
     if (entry.failure.end === undefined) return describeFailure(entry, sources.operations)
     return entry.failure.end === 'recovered' ? { about: keyOf(entry), state: 'ok' } : []
   })
@@ -77,7 +79,9 @@ const keyOf = ({ what, target }: AuditEntry): string =>
 
 /** Returns the latest failure of each target. Its `end` also reflects the later operations. */
 function listFailures(audit: AuditLog, connectionId: string): FailureEntry[] {
-  const entries = audit.listFromFailures(connectionId, getExpiryTime(), RULE_USER)
+  const entries = audit
+    .listFromFailures(connectionId, getExpiryTime(), RULE_USER)
+    .filter(({ what }) => !IGNORED_ACTIONS.has(what))
   const latest = new Map(entries.filter(hasFailed).map((each) => [keyOf(each), each]))
   return [...latest.values()].flatMap((entry) => {
     if (entry.who === RULE_USER ? entry.what !== 'stack.deployNewest' : entry.at <= getExpiryTime()) return []
