@@ -128,7 +128,7 @@ export const migrateVolume = describeAction(
     removeOld: z.boolean().default(false),
     /** Creates the target folder on the network share if it does not exist. */
     createFolder: z.boolean().optional(),
-    /** Copies even if the target folder is, contains or is inside the folder of another volume. */
+    /** Copies even if the target folder is or contains the folder of another volume. */
     allowOverlap: z.boolean().optional(),
     /** The names of services that lose their pin. The volume must be their last local data. */
     unpin: z.array(z.string().min(1)).max(500).optional(),

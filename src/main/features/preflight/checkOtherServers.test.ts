@@ -130,6 +130,22 @@ it('compares the services of one plan', async () => {
   expect(await check({ services: [newService(), newService(on('node2'), 'db2')] })).toBe('ignores')
 })
 
+it.each([
+  ['warns about', 'postgres:17', PGDATA, { Command: ['/scripts/backup-entrypoint.sh'] }],
+  ['warns about', 'postgres:17', PGDATA, { Command: ['/backup/entrypoint.sh'] }],
+  ['refuses', 'postgres:17', PGDATA, { Command: ['docker-entrypoint.sh', 'postgres'] }],
+  ['refuses', 'postgres:17', PGDATA, { Args: ['-c', 'config_file=/etc/a.conf'] }],
+  ['warns about', 'mongo:8', '/data/db', { Args: ['--config', '/etc/a.yml'] }],
+  ['warns about', 'mariadb:11', '/var/lib/mysql', { Args: ['--defaults-file=/etc/a.cnf'] }],
+  ['warns about', 'redis:8', '/data', { Args: ['redis-server', '--save', ''] }],
+  ['refuses', 'redis:8', '/data', { Args: ['redis-server', '--save', '', '--appendonly', 'yes'] }],
+])('%s a second %s on %s with %j', async (expected, image, Target, container) => {
+  const server = { image, ...mounting('data', { Target }) }
+  expect(
+    await check({ services: [newService(server), newService({ ...server, container }, 'second')] }),
+  ).toBe(expected)
+})
+
 it('ignores a service that the deploy removes first', async () => {
   const old = { spec: swarm.add('old', postgres).Spec }
   addContainer({ config: { Labels: { [SERVICE_ID_LABEL]: 'id-old' } } })

@@ -144,7 +144,10 @@ export function findNodeMoveRisk(
     ? all.filter((node) => meetsConstraints(node, constraints)).map(({ id }) => id)
     : eligible
   const [first] = unusableNodes
-  if (first !== undefined && targets.some((id) => !unusableNodes.some((each) => each.id === id))) {
+  const areDataNodesFull =
+    !startsTasks(change) && maxTasksPerNode(after) * location.nodes.length <= (replicaCount(after) ?? 0)
+  const excluded = areDataNodesFull ? location.nodes : unusableNodes.map(({ id }) => id)
+  if (first !== undefined && targets.some((id) => !excluded.includes(id))) {
     const runsEverywhere = hasOnlyPaths && targets.every((id) => location.nodes.includes(id))
     const doubt = runsEverywhere ? 'The new task will use the folder of another replica.' : dataDoubt
     return risk(

@@ -1,6 +1,11 @@
 // Describes a database server's data in a form that can be compared between services and containers.
 import { posix } from 'node:path'
-import { runsOnlyClients, runsServer } from '../../../shared/databases/databaseCommand.ts'
+import {
+  optionValue,
+  runsOnlyClients,
+  runsServer,
+  serverArgs,
+} from '../../../shared/databases/databaseCommand.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
 import { classifyMount, hostPathOf, type MountFacts } from '../../../shared/storage/classifyMount.ts'
@@ -18,9 +23,11 @@ export interface DatabaseServer {
   readonly file: string
   /** According to the spec alone. */
   readonly isShared: boolean
-  /** False if the command is an unknown script, or if Redis is a cache or may write other files. */
+  /** False if the command is an unknown script, or if the server is a cache or may write other files. */
   readonly isCertain: boolean
 }
+
+const CUSTOM_ENTRYPOINT = /(?<!docker-)entrypoint\.sh$/
 
 export type NodeVolumes = ReadonlyMap<string, Pick<MountFacts, 'driver' | 'options'>>
 
@@ -38,14 +45,19 @@ export function findDatabaseServer(spec: Json): DatabaseServer | null {
     (each) => cleanPath(textOf(getPath(each, 'Target'))) === storage.mountAt,
   )
   const facts = toMountFacts(mount)
+  const args = serverArgs(command, container('Env').map(textOf))
+  const savesNothing = optionValue(args, '--save') === '' && optionValue(args, '--appendonly') !== 'yes'
+  // A config file can choose another folder, but PostgreSQL's image takes the folder from PGDATA.
+  const writesFolder =
+    storage.kind === 'redis'
+      ? storage.dumped && !savesNothing && !isDisposable(spec, storage.mountAt)
+      : storage.kind === 'postgres' || storage.hasCustomConfig !== true
   return {
     kind: storage.kind,
     mount: facts,
     file: posix.join(textOf(getPath(raw, 'VolumeOptions', 'Subpath')), storage.marker),
     isShared: classifyMount(facts, recordOf(spec['Labels'])) === 'shared',
-    isCertain:
-      runsServer(command) &&
-      (storage.kind !== 'redis' || (storage.dumped && !isDisposable(spec, storage.mountAt))),
+    isCertain: runsServer(command) && !args.some((word) => CUSTOM_ENTRYPOINT.test(word)) && writesFolder,
   }
 }
 

@@ -6,7 +6,7 @@ import { sampleService, sampleState } from '../../../../testing/state/samples.ts
 import { stub } from '../../../../testing/stub.ts'
 import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
 import { testLabel } from '../shareTest/testJob.ts'
-import { assertOwnFolder } from './checkOverlap.ts'
+import { checkOverlap } from './checkOverlap.ts'
 
 const { signal } = new AbortController()
 const target = (path: string) => ({
@@ -20,31 +20,36 @@ const labeled = (label: string) => ({ body: { Name: 'volume', Labels: { [label]:
 function check(path: string, written: string[], source = 'notes') {
   const data = { written, localVolumes: [], hostPaths: [], shareLocations: { wiki: 'nas:/srv/wiki' } }
   const state = sampleState({ services: [sampleService({ data })] })
-  return assertOwnFolder(source, target(path), state, stub({}), signal)
+  return checkOverlap(source, target(path), state, stub({}), signal)
 }
 
-/** @param volumes the node's response for each volume that had the parent folder mounted at the last poll */
+/** @param volumes the node's response for each volume that had the folder mounted at the last poll */
 async function checkMounted(volumes: Record<string, FakeResponse>) {
   const fake = await fakeEngine(({ path }) => volumes[path.replace('/volumes/', '')])
   onTestFinished(() => fake.close())
-  const share = { nodeId: 'n1', address: 'nas:/srv', volumes: Object.keys(volumes), readOnly: false }
+  const share = { nodeId: 'n1', address: 'nas:/srv/notes', volumes: Object.keys(volumes), readOnly: false }
   const state = { services: new Map(), shares: [stub<MountedShare>(share)] }
   const tools = { nodeHost: async () => fakeHost({ engine: fake.engine }) }
-  return assertOwnFolder('notes', target('/srv/notes'), state, tools, signal)
+  return checkOverlap('notes', target('/srv/notes'), state, tools, signal)
 }
 
 it.each([
   ['/srv//wiki/', 'is'],
-  ['/srv/wiki/notes', 'is inside'],
   ['/', 'contains'],
 ])('refuses %s, which %s the folder of another volume', async (path, relation) => {
   await expect(check(path, ['wiki'])).rejects.toThrow(`${relation} the folder of wiki`)
 })
 
+it('only warns about a writable parent folder', async () => {
+  expect(await check('/srv/wiki/notes', ['wiki'])).toEqual([
+    expect.stringContaining('inside the folder of wiki'),
+  ])
+})
+
 it('accepts a similar name, a parent that is only read, and the migrated volume', async () => {
-  await expect(check('/srv/wiki2', ['wiki'])).resolves.toBeUndefined()
-  await expect(check('/srv/wiki/notes', [])).resolves.toBeUndefined()
-  await expect(check('/srv/wiki', ['wiki'], 'wiki')).resolves.toBeUndefined()
+  await expect(check('/srv/wiki2', ['wiki'])).resolves.toEqual([])
+  await expect(check('/srv/wiki/notes', [])).resolves.toEqual([])
+  await expect(check('/srv/wiki', ['wiki'], 'wiki')).resolves.toEqual([])
 })
 
 it.each([
@@ -52,7 +57,7 @@ it.each([
   ['the file browser', labeled(FILE_HELPER_LABEL)],
   ['a volume that was just removed', errorResponse(404, 'no such volume')],
 ])('ignores the mount of %s', async (_, volume) => {
-  await expect(checkMounted({ volume })).resolves.toBeUndefined()
+  await expect(checkMounted({ volume })).resolves.toEqual([])
 })
 
 it.each([

@@ -13,18 +13,18 @@ const contains = (outer: string, inner: string): boolean =>
   `${inner}/`.startsWith(`${outer.replace(/\/$/, '')}/`)
 
 /**
- * Refuses a copy that would mix the files of two volumes. Many images take ownership of all files in their volume,
- * which locks the other service out. A read-only mount of a parent folder, as for backups, is harmless.
+ * Refuses a copy that would mix the files of two volumes. Returns a warning for each writable parent folder, because
+ * many images take ownership of all files in their volume. A read-only parent, as for backups, is harmless.
  */
-export async function assertOwnFolder(
+export async function checkOverlap(
   source: string,
   { driver, options }: VolumeSpec,
   { services, shares = [] }: Pick<ClusterState, 'services' | 'shares'>,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string[]> {
   const target = locationOf(options, driver)
-  if (target === null) return
+  if (target === null) return []
   const declared = [...services.values()].flatMap(({ data }) =>
     Object.entries(data.shareLocations ?? {}).map(([name, address]) => ({
       name,
@@ -42,15 +42,23 @@ export async function assertOwnFolder(
     ({ name, address, readOnly }) =>
       name !== source && (contains(target, address) || (!readOnly && contains(address, target))),
   )
+  const warnings = new Set<string>()
   for (const { name, address, nodeId } of overlapping) {
     if (nodeId !== null && (await isTemporaryOrGone(name, nodeId, tools, signal))) continue
-    const relation = address === target ? 'is' : contains(target, address) ? 'contains' : 'is inside'
-    throw new AppError(
-      'input.invalid',
-      `${target} ${relation} the folder of ${name}, so their files would be mixed.`,
-      { field: 'allowOverlap', hint: 'Choose a separate folder, or allow the overlap (allowOverlap: true).' },
+    if (contains(target, address))
+      throw new AppError(
+        'input.invalid',
+        `${target} ${address === target ? 'is' : 'contains'} the folder of ${name}, so their files would be mixed.`,
+        {
+          field: 'allowOverlap',
+          hint: 'Choose a separate folder, or allow the overlap (allowOverlap: true).',
+        },
+      )
+    warnings.add(
+      `${target} is inside the folder of ${name}, whose services can change the files and their owners.`,
     )
   }
+  return [...warnings]
 }
 
 /**

@@ -148,7 +148,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
         ),
     },
     advice: () => plan.pins.kept.flatMap((service) => describeKeptPin(service, state)),
-    warnings: [],
+    warnings: plan.warnings,
     undo: null,
     action,
   }

@@ -27,6 +27,8 @@ it('gives each volume a folder, and unpins a service with its last local volume'
   const mixed = { ...second, options: first.options }
   await expect(deck.run(mixed)).rejects.toThrow('is the folder of wiki_pages-2')
   await deck.preview({ ...mixed, allowOverlap: true })
+  const nested = { ...second, options: { ...first.options, device: `${first.options['device']}/media` } }
+  expect(JSON.stringify(await deck.preview(nested))).toContain('inside the folder of wiki_pages-2')
   await deck.preview({ ...mixed, copy: false })
   expect((await runToSuccess(deck, second)).detail).toBe('wiki_app now uses wiki_media-2. Unpinned wiki_app')
   const services = await clientOf(deck).services.list({ connectionId: deck.connectionId })

@@ -26,12 +26,13 @@ import { readServices, toSpecChange } from '../../services/index.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { canUnpin } from '../../../../shared/state/unpin.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
-import { assertOwnFolder } from './checkOverlap.ts'
+import { checkOverlap } from './checkOverlap.ts'
 
 export type MigrateAction = ActionOf<'volume.migrate'>
 
 export interface MigrationPlan {
   readonly usage: VolumeUsage
+  readonly warnings: readonly string[]
   /** If the volume is a share with a password, its options contain that password in plain text. */
   readonly newVolume: VolumeSpec
   /** One entry per service, even if it mounts the volume several times. */
@@ -117,8 +118,10 @@ export async function planMigration(
     tools,
     signal,
   )
-  if (copySources.length > 0 && action.allowOverlap !== true)
-    await assertOwnFolder(action.volume, target, state, tools, signal)
+  const warnings =
+    copySources.length > 0 && action.allowOverlap !== true
+      ? await checkOverlap(action.volume, target, state, tools, signal)
+      : []
   const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const currentServices = raw.map((each) => ({
@@ -163,6 +166,7 @@ export async function planMigration(
           .map(({ name }) => name)
   return {
     usage,
+    warnings,
     newVolume,
     services,
     isShare,

@@ -37,6 +37,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
     title: `Migrate ${volume} to ${name}?`,
     intro: `${alreadyExists ? `${name} already exists and will not be changed` : creationText}. Services that use ${volume} will switch to ${name}.`,
     consequences: [
+      ...plan.warnings.map((text) => consequence('warn', text)),
       ...pins.removed.flatMap((each) => findUnpinRisk(each) ?? []).map((risk) => consequence('warn', risk)),
       ...(await describeChownRisks(volume, plan, context)),
       ...pins.kept
