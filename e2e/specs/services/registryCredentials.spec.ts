@@ -7,7 +7,7 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 const longTimeout = { timeout: 60_000 }
 
 test(
-  'nodes pull with the saved credentials, even after an update that does not resend them',
+  'an image update gives the nodes the saved credentials by default',
   { tag: '@lab' },
   async ({ cluster, docker, lab }) => {
     test.setTimeout(300_000)
@@ -40,8 +40,6 @@ test(
       await screen.button('Change image…').click()
       const update = new ActionDialog(page)
       await update.field('Image').fill(image('2.0'))
-      await update.openDetails()
-      await update.root.getByRole('checkbox', { name: 'Send registry credentials' }).check()
       await update.root.getByRole('button', { name: /^Update priv/ }).click()
       await expect(update.root).toBeHidden()
       const running = async (tag: string) =>

@@ -101,7 +101,7 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     if (resources !== null) assertNotStopped(resources, await tools.clusterState(context.signal))
     const pins = journal(connectionId)
     const results: PreflightResult[] = []
-    const writes = new ServiceWrites(pins, async (proposal, each) => {
+    const writes = new ServiceWrites(pins, tools, async (proposal, each) => {
       const result = await runPreflight(proposal, await contextOf({ ...each, tools }))
       assertAccepted(result.problems, consent)
       results.push(result)

@@ -1,5 +1,6 @@
 // Intercepts the requests with which one operation creates and updates services. It checks each write that
-// the action did not propose, keeps services on the nodes that have their data, and records the requested specs.
+// the action did not propose, keeps services on the nodes that have their data, chooses their registry
+// credentials, and records the requested specs.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
@@ -27,6 +28,7 @@ import {
   withStoppedLocation,
 } from '../../core/state/read/stoppedSpec.ts'
 import { UNUSED_ENGINE } from './actionRegistry.ts'
+import { UpdateCredentials, type CredentialTools } from './updateCredentials.ts'
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
 
@@ -44,6 +46,7 @@ export class ServiceWrites {
   readonly #check: (proposal: Proposal, context: Context) => Promise<PreflightResult>
   readonly #checked = new Set<string | null>()
   readonly #plannedPins = new Map<string, PlannedPin>()
+  readonly #credentials: UpdateCredentials
   #hasProposed = false
   #managesData = false
   #managesStack = false
@@ -51,10 +54,12 @@ export class ServiceWrites {
   /** @param check runs the preflight, and throws if it refuses the change */
   constructor(
     journal: PinJournal,
+    tools: CredentialTools,
     check: (proposal: Proposal, context: Context) => Promise<PreflightResult>,
   ) {
     this.#journal = journal
     this.#check = check
+    this.#credentials = new UpdateCredentials(tools)
   }
 
   async propose(proposal: Proposal, context: Context): Promise<PreflightPass> {
@@ -82,7 +87,7 @@ export class ServiceWrites {
       ...engine,
       requestedSpecs: this.requestedSpecs,
       intercept: async (sent, signal) => {
-        const request = await this.#intercept(sent, { engine, signal })
+        const request = await this.#credentials.apply(await this.#intercept(sent, { engine, signal }), signal)
         await this.#record(request, { engine, signal })
         return request
       },
@@ -105,6 +110,7 @@ export class ServiceWrites {
 
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {
     const result = await this.#check(proposal, context)
+    this.#credentials.recordLookups(result.services)
     for (const { serviceId, nodes, runningTask } of result.problems.flatMap(({ pin }) => pin ?? []))
       this.#plannedPins.set(serviceId, { dataNodes: nodes, nodes: result.nodes, runningTask })
     for (const { change, location, needsPin } of result.assessments)

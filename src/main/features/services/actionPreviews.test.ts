@@ -156,6 +156,7 @@ test('an update shows the restart count, pace, estimated duration and failure ac
     '3 tasks will restart, one at a time; about 2 min.',
     'If new tasks fail, Docker will roll back automatically.',
     'The service currently runs web:1.',
+    expect.stringContaining('If docker.io accepts this computer’s credentials'),
   ])
   expect(result.consequences[0]?.detail).toMatch(/will start before the old one stops/)
 })
@@ -170,11 +171,11 @@ test('an update to the same tag does not promise a restart', () => {
   expect(tones(imagePreview(action, createContext()))).toContain('busy')
 })
 
-test('notes that an image from a different registry is pulled without credentials', () => {
+test('notes that the service’s credentials do not go to a different registry', () => {
   const action = parsed({ kind: 'service.image', service: 'web', image: 'ghcr.io/shop/web:2' })
   if (action.kind !== 'service.image') throw new Error('not an image')
-  expect(texts(imagePreview(action, createContext()))).toContain(
-    'The nodes will pull from ghcr.io without credentials.',
+  expect(JSON.stringify(imagePreview(action, createContext()))).toContain(
+    'only to its current registry, docker.io',
   )
   expect(texts(imagePreview({ ...action, withRegistryAuth: true }, createContext())).join()).not.toMatch(
     /without credentials/,

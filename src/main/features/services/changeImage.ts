@@ -32,7 +32,7 @@ export interface PreparedImage {
   readonly resolved: ResolvedImage
   /** Returns a copy of the spec that uses the new image, including the image's digest and platforms. */
   readonly applyTo: (spec: RawSpec) => RawSpec
-  /** The credentials to send. If undefined, the service keeps its current credentials. */
+  /** The credentials that the user chose to send. If undefined, `UpdateCredentials` decides. */
   readonly registryAuth: string | undefined
   readonly getWarnings: (before: RawService) => string[]
 }
@@ -44,8 +44,6 @@ export async function prepareImage(
   getRegistryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<PreparedImage> {
-  // The image lookup always uses the saved credentials. `withRegistryAuth` only controls whether the service
-  // gets them too.
   const storedCredentials = await getRegistryAuth(reference)
   const resolved = await lookUpImage(engine, reference, storedCredentials, LOOKUP_TIMEOUT_MS, signal)
   return {
@@ -94,23 +92,15 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
         `The service currently runs ${withoutDigest(current)}.`,
         'If a registry has the tag, it will be resolved to a digest, so every node will run the same image.',
       ),
-      ...(action.withRegistryAuth
-        ? [
-            consequence(
-              'idle',
-              'This computer’s registry credentials will be sent to the swarm.',
-              'The nodes will use these credentials to pull the image.',
-            ),
-          ]
-        : registryAuthSourceOf(context.raw, action.image) === null
-          ? [
-              consequence(
-                'idle',
-                `The nodes will pull from ${parseImage(action.image).registry} without credentials.`,
-                `Any credentials stored with the service are sent only to its current registry, ${parseImage(current).registry}.`,
-              ),
-            ]
-          : []),
+      consequence(
+        'idle',
+        action.withRegistryAuth
+          ? 'This computer’s registry credentials will be sent to the swarm.'
+          : `If ${parseImage(action.image).registry} accepts this computer’s credentials, the nodes will use them to pull a new image.`,
+        registryAuthSourceOf(context.raw, action.image) === null
+          ? `Any credentials stored with the service are sent only to its current registry, ${parseImage(current).registry}.`
+          : '',
+      ),
     ],
     confirm: `Update ${name}`,
     destructive: false,
@@ -178,11 +168,7 @@ export const image = defineAction<'service.image'>({
       (context) => imagePreview({ ...action, newest: requested.newest }, context),
     )
   },
-  /**
-   * Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. If the registry is unchanged,
-   * the service keeps its credentials. With `withRegistryAuth`, the service gets the credentials from this
-   * computer instead, if there are any.
-   */
+  /** Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. */
   run: async (requested, context) => {
     const { engine, tools, signal } = context
     // Fail early if the service does not exist, before contacting a registry.

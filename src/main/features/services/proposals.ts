@@ -8,7 +8,10 @@ import { canonicalizeSpec, restartsTasks } from '../../core/compose/canonicalize
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
 
-export const toSpecChange = ({ ID: id, Spec: before }: RawService, after: Json = before): SpecChange => ({
+export const toSpecChange = (
+  { ID: id, Spec: before }: Pick<RawService, 'ID' | 'Spec'>,
+  after: Json = before,
+): SpecChange => ({
   id,
   name: before.Name,
   before,

@@ -152,7 +152,7 @@ it.each([
 it('keeps a service on its node during any update, and during the rollback of that update', async () => {
   addDb()
   const context = swarm.context()
-  const writes = new ServiceWrites(getPins(), async (proposal) =>
+  const writes = new ServiceWrites(getPins(), context.tools, async (proposal) =>
     runPreflight(proposal, await createPreflightContext(context)),
   )
   const apply = () => withContainer(swarm.spec('db'), { Env: ['A=1'] })

@@ -117,7 +117,7 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
         <>
           {!showsVersion(kind) && versionField}
           <Checkbox
-            label="Send registry credentials"
+            label="Always send registry credentials"
             checked={withRegistryAuth}
             onChange={(event) =>
               form.set({ choices: { ...choices, withRegistryAuth: event.currentTarget.checked } })

@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest'
+import { sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
+import { stub } from '../../../testing/stub.ts'
+import { UpdateCredentials } from './updateCredentials.ts'
+
+const defaults = {
+  image: 'app:2',
+  warning: null as string | null,
+  saved: 'current' as string | null,
+  request: {},
+  wasPinned: false,
+  forces: 0,
+}
+const explicit = { image: 'app:1', request: { registryAuth: 'chosen' } }
+
+it.for<[string, Partial<typeof defaults>, string?]>([
+  ['the registry accepted them', {}, 'current'],
+  ['the lookup failed or was anonymous', { warning: 'rejected' }],
+  ['none are saved', { saved: null }],
+  ['the image stays', { image: 'app:1' }],
+  ['it is a rollback', { request: { query: { rollback: 'previous' } } }],
+  ['the caller chose them', explicit, 'chosen'],
+  ['they would move a task off its data', { ...explicit, wasPinned: true }],
+  ['that task restarts anyway', { ...explicit, wasPinned: true, forces: 1 }, 'chosen'],
+])('chooses the credentials of an update if %s', async ([, changes, expected], { signal }) => {
+  const { image, warning, saved, request, wasPinned, forces } = { ...defaults, ...changes }
+  const specOf = (Image: string, ForceUpdate = 0) => ({
+    Name: 'web',
+    Mode: {},
+    TaskTemplate: { ForceUpdate, ContainerSpec: { Image } },
+  })
+  const state = sampleState({
+    services: [sampleService({ data: { written: ['data'], localVolumes: ['data'], hostPaths: [] } })],
+    tasks: [sampleTask({ storage: stub({ constraints: wasPinned ? ['node.id==a'] : [] }) })],
+  })
+  const credentials = new UpdateCredentials({ logins: async () => saved, clusterState: async () => state })
+  credentials.recordLookups([stub({ after: specOf(image), lookup: stub({ warning }) })])
+  const sent = await credentials.apply(
+    stub({ replacedSpec: specOf('app:1'), body: specOf(image, forces), ...request }),
+    signal,
+  )
+  expect(sent.registryAuth).toBe(expected)
+})
