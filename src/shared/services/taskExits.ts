@@ -6,11 +6,19 @@ import { DAY_MS } from '../util/unitSizes.ts'
 
 export type ExitRules = Pick<
   Service,
-  'mode' | 'restart' | 'restartDelayMs' | 'ports' | 'labels' | 'hasContainerRouters' | 'database'
+  | 'mode'
+  | 'restart'
+  | 'restartDelayMs'
+  | 'ports'
+  | 'labels'
+  | 'hasContainerRouters'
+  | 'database'
+  | 'healthCheckMs'
 >
 
 /** Exit code 0 counts as a crash if neither the run nor the restart delay is longer than this. */
 const MIN_CYCLE_MS = 30_000
+export const PULL_GRACE_MS = 10 * 60_000
 const ROUTE_LABEL = /^(?:traefik\.(?:(?:http|tcp|udp)\.routers|frontend)\.|caddy(?:_\d+)?$)/
 
 /** Clients expect such a service to run all the time. */
@@ -21,13 +29,21 @@ export const isServer = ({ ports, labels, hasContainerRouters, database }: ExitR
     Boolean(database?.mount) ||
     (labels['traefik.enable'] !== 'false' && Object.keys(labels).some((key) => ROUTE_LABEL.test(key))))
 
+/** A health check also marks a server, although workers and migrations can have one too. */
+export const hasHealthCheck = (service: ExitRules): boolean =>
+  service.healthCheckMs > 0 && !hasJobLabel(service)
+
 export const getRestartDelayMs = (service: ExitRules): number =>
   service.restartDelayMs ?? DEFAULT_RESTART_DELAY_MS
 
 export const hasLongRestartDelay = (service: ExitRules): boolean => getRestartDelayMs(service) > MIN_CYCLE_MS
 
 export const isTimer = (service: ExitRules): boolean =>
-  service.restart === 'any' && hasLongRestartDelay(service) && !isJob(service) && !isServer(service)
+  service.restart === 'any' &&
+  hasLongRestartDelay(service) &&
+  !isJob(service) &&
+  !isServer(service) &&
+  !hasHealthCheck(service)
 
 /** How long an exited task ran. Swarm creates a task before its restart delay, and does not record its start. */
 export function getRunMs(service: ExitRules, { createdAt, startedAt, since }: Task): number {
@@ -41,9 +57,14 @@ export function isUnexpectedExit(service: ExitRules, task: Task): boolean {
   if (task.phase !== 'complete') return task.phase === 'failed'
   if (isJob(service) || isTimer(service)) return false
   const runMs = getRunMs(service, task)
-  if (service.restart === 'any') return runMs <= MIN_CYCLE_MS || isServer(service)
+  if (service.restart === 'any')
+    return runMs <= MIN_CYCLE_MS || isServer(service) || hasLongRestartDelay(service)
+  // A migration that shares its app's health check never passes it. If the task was not seen running, only its
+  // age shows that it did pass.
+  const wasHealthy =
+    hasHealthCheck(service) && (task.startedAt !== null || runMs > PULL_GRACE_MS + service.healthCheckMs)
   // Many servers exit with 0 when their node shuts down, and Swarm then does not restart them.
-  return !hasJobLabel(service) && runMs > (isServer(service) ? MIN_CYCLE_MS : DAY_MS)
+  return !hasJobLabel(service) && runMs > (isServer(service) || wasHealthy ? MIN_CYCLE_MS : DAY_MS)
 }
 
 export const isExpectedExit = (service: ExitRules, task: Task | undefined): boolean =>

@@ -104,7 +104,7 @@ export class AlertTracker {
     // Several findings can share a key, such as two blocked ports of one node.
     const unique = new Map(failing.toReversed().map((each) => [each.key, each]))
     const waiting = [...unique.values()].toReversed().flatMap((check) => {
-      const { key, rule, details, minDelayMs = 0 } = check
+      const { key, rule, details, minDelayMs = 0, maxDelayMs = Infinity } = check
       const existing = open.get(key)?.alert
       if (existing !== undefined) {
         // An operation's evidence is gone after a restart, so the alert keeps its copy.
@@ -116,8 +116,9 @@ export class AlertTracker {
       }
       const since = before.get(key) ?? now
       pending.set(key, since)
+      const delayMs = Math.max(Math.min(rule.minutes * 60_000, maxDelayMs), minDelayMs)
       // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
-      return { ...check, isDue: cluster.demo || now - since >= Math.max(rule.minutes * 60_000, minDelayMs) }
+      return { ...check, isDue: cluster.demo || now - since >= delayMs }
     })
     const isNodeLost = waiting.some(
       ({ isDue, finding, details }) =>

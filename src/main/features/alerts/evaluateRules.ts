@@ -3,12 +3,14 @@ import { isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
 import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { assertNever } from '../../../shared/errors.ts'
+import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { summarizeProblem } from '../../../shared/state/summarizeProblem.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { MAX_DOWNTIME_MS } from '../../core/state/health/downtime.ts'
 import { getFindingKey, toAlertTopic } from '../../core/state/health/finding.ts'
 import { groupProblems } from '../../core/state/health/groupProblems.ts'
 import { clusterHealth, describeLostQuorum } from '../../core/state/health/health.ts'
@@ -47,6 +49,9 @@ const MIN_DELAYS_MS: Partial<Record<FindingKind, number>> = {
   updatePaused: PAUSE_DELAY_MS,
   quorumLost: UNREADABLE_DELAY_MS,
 }
+
+/** A failure can look final for one poll, until Swarm creates the next task. */
+const FINAL_FAILURE_DELAY_MS = 10_000
 
 export function evaluateRules(
   rules: readonly AlertRule[],
@@ -141,6 +146,13 @@ function findOnlyNode(serviceId: string, { services, nodes }: ClusterSnapshot['s
   return node?.availability === 'drain' ? undefined : node?.id
 }
 
+/** The default rule for missing replicas waits for Swarm to replace them. The user's own rules keep their delay. */
+function getMaxDelayMs(rule: AlertRule, service: Service | undefined): number {
+  if (rule.id !== 'replicas' || service === undefined) return Infinity
+  if (service.reason?.final || service.reason?.needsRestart) return FINAL_FAILURE_DELAY_MS
+  return isJob(service) ? MAX_DOWNTIME_MS : Infinity
+}
+
 const observeFindings = (
   rule: AlertRule,
   { findings: kinds }: Condition<'finding'>,
@@ -153,6 +165,7 @@ const observeFindings = (
       key: `${rule.id} ${getFindingKey({ kind, link, subject })}`,
       finding: kind,
       minDelayMs: MIN_DELAYS_MS[kind] ?? 0,
+      maxDelayMs: getMaxDelayMs(rule, state.services.get(link?.id ?? '')),
       isCausedByTasks: kind === 'siteDown' && cause === 'service',
       pinnedTo: isTaskProblem({ kind }) ? findOnlyNode(link?.id ?? '', state) : undefined,
       details: {

@@ -22,6 +22,8 @@ export interface FailingCheck {
   readonly finding?: FindingKind
   /** Applies if the rule's delay is shorter, because the state is normal for a moment. */
   readonly minDelayMs?: number
+  /** Applies if the rule's delay is longer, because the problem will not go away. */
+  readonly maxDelayMs?: number
   /** True for a site that is down because its service is. */
   readonly isCausedByTasks?: boolean
   /** For a service that lacks replicas, the ID of the only node that can run it. */

@@ -40,6 +40,8 @@ it.each<[string, string, Partial<ClusterState>]>([
   ['service web serviceDown', 'unknown', web({ running: 0, overdue: 0, health: 'starting' })],
   ['service web serviceDown', 'removed', web({ running: 0, desired: 0, health: 'stopped' })],
   ['service web serviceDown', 'removed', {}],
+  ['service web serviceDown', 'removed', web({ health: 'complete', healthCheckMs: 120_000 })],
+  ['service web serviceDown', 'ok', web({ health: 'complete' })],
   ['crash web crashLooping', 'unknown', web({ running: 0 })],
   ['replicas web serviceDegraded', 'unknown', web({ running: 0 })],
   ['replicas web serviceDegraded', 'ok', web()],

@@ -1,8 +1,9 @@
 // A finding also disappears if its subject is removed, if a worse finding replaces it, or if its check has not
 // run since Swarmdeck started. This module tells those cases from a recovery.
 import { assertNever } from '../../../shared/errors.ts'
-import { isBetweenRuns, isJob, writtenLocalData } from '../../../shared/model/swarm/service.ts'
+import { isBetweenRuns, runsToCompletion, writtenLocalData } from '../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
+import { hasHealthCheck } from '../../../shared/services/taskExits.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
 import type { FindingKind, Recovery } from './observation.ts'
@@ -62,11 +63,13 @@ export function observeRecovery(
         ) === true,
       )
     case 'serviceDown':
+      // After a restart of Swarmdeck, a server that stopped early looks like a finished migration.
+      return service?.health === 'complete' && hasHealthCheck(service) ? 'removed' : ofService(isServing)
     case 'crashLooping':
     case 'updatePaused':
       return ofService(isServing)
     case 'serviceDegraded':
-      return ofService(isComplete || (service?.health === 'running' && !isJob(service)))
+      return ofService(isComplete || (service?.health === 'running' && !runsToCompletion(service)))
     case 'memoryNearLimit':
       return ofService(isComplete || isBelow('memory', PRESSURE_RULES[kind]))
     case 'throttled':

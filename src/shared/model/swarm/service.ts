@@ -198,6 +198,8 @@ export const service = z.object({
   stopGraceMs: z.number().optional(),
   /** When the next replica starts, if replicas wait out their restart delay after a successful run. */
   nextRunAt: z.string().optional(),
+  /** Since when no task has been running. Absent during the first deploy, and while no node accepts a task. */
+  notRunningSince: z.string().optional(),
   /**
    * The number of running replicas. A replica with several running tasks counts once, and tasks on nodes that
    * are down do not count.
@@ -265,6 +267,8 @@ export const service = z.object({
   healthCheckMs: z.number(),
   /** How long the health check must fail before Docker stops a task. Absent if the spec has no check. */
   unhealthyAfterMs: z.number().optional(),
+  /** The health check's start period, if the spec has one. */
+  startPeriodMs: z.number().optional(),
   /** Placement preferences: the labels to spread tasks over, such as `node.labels.zone`. */
   spreadOver: z.array(z.string()),
   labels: z.record(z.string(), z.string()),

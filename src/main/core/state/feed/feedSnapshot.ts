@@ -209,6 +209,7 @@ function withHealth(snapshot: FeedSnapshot, service: Service, now: number): Serv
   return evaluateService(isPreviousBroken ? { ...service, isPreviousBroken } : service, tasks, {
     nodes: snapshot.state.nodes,
     exits,
+    previous: before,
     dataFacts: snapshot.state.dataFacts,
     clockAhead: snapshot.state.info?.clockAhead,
     now: clusterTime(snapshot.state.info, now),

@@ -4,12 +4,14 @@ import { eligibleNodes, meetsConstraints } from '../../../../shared/swarm/constr
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isJob, isRunOnce, runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
+import { hasHealthCheck, isServer } from '../../../../shared/services/taskExits.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
 import { continueHistory, findLeftData } from './dataHistory.ts'
-import { explainServiceState } from './explainServiceState.ts'
+import { measureDowntime } from './downtime.ts'
+import { explainServiceState, findUnresolvedFailures, withProgress } from './explainServiceState.ts'
 import { getEffectiveUpdateState } from './pausedUpdate.ts'
-import { getNextRunTime, hasExited, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
+import { getNextRunTime, hasExited, isIdle, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { findUnavailableNodes } from './unavailableNodes.ts'
@@ -18,6 +20,8 @@ import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
 
 export interface EvaluationContext extends DataContext {
   readonly exits: Exits
+  /** The result of the last evaluation. */
+  readonly previous?: Service | undefined
   /** The current time on the manager's clock, in milliseconds. */
   readonly now: number
 }
@@ -31,12 +35,12 @@ export function evaluateService(
   tasks: readonly Task[],
   context: EvaluationContext,
 ): Service {
-  // Drop `nextRunAt`, which may be left from an earlier evaluation.
-  const { nextRunAt: _, ...service } = withFileSystems(reported, tasks, context)
+  // Drop the fields that may be left from an earlier evaluation.
+  const { nextRunAt: _, notRunningSince: __, ...service } = withFileSystems(reported, tasks, context)
   const onOldCopies = findTasksOnOldCopies(service, tasks, context)
   const withoutData = onOldCopies.length > 0 ? onOldCopies : findLeftData(service, tasks, context)
   if (isStopped(service)) return { ...service, running: 0, desired: 0, health: 'stopped', withoutData }
-  const { now, exits, nodes } = context
+  const { now, exits, nodes, previous } = context
   const wanted = isJob(service)
     ? []
     : readReplicas(service, tasks, now).filter((each) => isWanted(each, service, nodes))
@@ -49,9 +53,22 @@ export function evaluateService(
   const slots = getCurrentExits(exits, service)
   const { restarts, atLeast } = countRestarts(slots)
   const abandoned = findAbandonedTasks(counted, tasks).length
+  const downtime =
+    counted.running === 0 && counted.desired > 0 && !runsToCompletion(service)
+      ? measureDowntime(
+          service,
+          wanted.filter((each) => !isIdle(each)),
+          previous?.notRunningSince,
+          context,
+        )
+      : null
+  const lost = downtime?.isOverdue ? counted.desired : abandoned
+  const noNode = wanted.length === 0 ? checkNoEligibleNode(service, nodes) : null
   const evaluated = {
     ...counted,
-    overdue: Math.max(counted.overdue, Math.min(abandoned, counted.desired - counted.running)),
+    overdue: Math.max(counted.overdue, Math.min(lost, counted.desired - counted.running)),
+    ...(downtime !== null && { notRunningSince: downtime.since }),
+    ...(noNode !== null && isStrandedServer(service, tasks, context) && { desired: 1, overdue: 1 }),
     restarts,
     restartsAtLeast: atLeast,
     crashLoop: abandoned >= counted.desired ? null : detectCrashLoop(slots, now),
@@ -64,7 +81,7 @@ export function evaluateService(
   const rejected = health === 'paused' ? wanted.filter(isRetryingRejection).length : 0
   const overdue = Math.max(evaluated.overdue, Math.min(rejected, counted.desired - counted.running))
   const withHealth = { ...evaluated, overdue, health, withoutData }
-  const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
+  const reason = noNode ?? withProgress(explainServiceState(withHealth, tasks, nodes, now), downtime)
   if (reason === null) return { ...withHealth, reason }
   const replicas = withHealth.running > 0 ? [] : (continueHistory(service, tasks, context)?.replicas ?? [])
   const unavailableNodes = findUnavailableNodes(withHealth, tasks, nodes)
@@ -85,6 +102,7 @@ const isRetryingRejection = ({ state, tasks }: Replica): boolean =>
 const hasJobFailed = (service: Service, tasks: readonly Task[]): boolean =>
   runsToCompletion(service) &&
   tasks.every(({ phase }) => hasEnded(phase)) &&
+  findUnresolvedFailures(tasks).length > 0 &&
   newestFirst(tasks).find(({ phase }) => phase !== 'complete')?.phase === 'failed'
 
 function countJob(service: Service, tasks: readonly Task[], now: number): Service {
@@ -97,13 +115,26 @@ function countJob(service: Service, tasks: readonly Task[], now: number): Servic
 
 /** Detects a global service with no eligible node, which would otherwise appear to be stopped. */
 function checkNoEligibleNode(
-  { mode, health, constraints }: Service,
+  { mode, constraints }: Service,
   nodes: ReadonlyMap<string, SwarmNode>,
 ): Service['reason'] {
-  if (mode.kind !== 'global' || health !== 'stopped' || constraints.length === 0) return null
+  if (mode.kind !== 'global' || constraints.length === 0) return null
   if (eligibleNodes(nodes.values(), constraints).length > 0) return null
   return { plain: `No node meets its constraints (${constraints.join(', ')})`, engine: null }
 }
+
+/** Whether a global server has lost its last node. If that node is down, its own alert reports the outage. */
+const isStrandedServer = (
+  service: Service,
+  tasks: readonly Task[],
+  { nodes, previous }: EvaluationContext,
+): boolean =>
+  (isServer(service) || hasHealthCheck(service)) &&
+  (tasks.length > 0 || (previous?.desired ?? 0) > 0) &&
+  ![...nodes.values()].some(
+    (node) =>
+      node.state !== 'ready' && node.availability === 'active' && meetsConstraints(node, service.constraints),
+  )
 
 function countReplicas(service: Service, replicas: readonly Replica[], now: number): Service {
   const {

@@ -12,6 +12,7 @@ import {
   type ExitRules,
 } from '../../../../shared/services/taskExits.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
+import type { Downtime } from './downtime.ts'
 import {
   formatExitCode,
   describeTaskFailure,
@@ -68,6 +69,13 @@ export function explainServiceState(
     default:
       return assertNever(service.health)
   }
+}
+
+/** Adds the current state of a service that has been down for too long. */
+export function withProgress(reason: Reason | null, downtime: Downtime | null): Reason | null {
+  if (!downtime?.isOverdue || downtime.progress === null) return reason
+  const plain = `${reason === null ? 'The service' : `${reason.plain}; the service`} is ${downtime.progress}`
+  return { engine: null, ...reason, plain }
 }
 
 const STUCK_AFTER_MS = 10_000

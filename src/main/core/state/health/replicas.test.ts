@@ -12,6 +12,7 @@ const start = Date.parse('2026-01-31T10:00:00Z')
 const time = (second: number): string => new Date(start + second * 1000).toISOString()
 const nodes = new Map(['node1', 'node2'].map((id) => [id, sampleNode({ id, updatedAt: time(-DAY) })]))
 nodes.set('drained', sampleNode({ id: 'drained', availability: 'drain', updatedAt: time(-DAY) }))
+nodes.set('off', sampleNode({ id: 'off', state: 'down', updatedAt: time(-DAY) }))
 nodes.set('activated', sampleNode({ id: 'activated', updatedAt: time(59) }))
 
 /** Times are in seconds. */
@@ -35,10 +36,10 @@ const update = (state: Service['update']['state']) => ({
 const withPort: Partial<Service> = { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }] }
 const withRoute = { labels: { 'traefik.http.routers.web.rule': 'Host(`web.example.test`)' } }
 
-function evaluate(fields: Partial<Service>, tasks: readonly Task[], at: number): Service {
+function evaluate(fields: Partial<Service>, tasks: readonly Task[], at: number, previous?: Service): Service {
   const service = sampleService({ createdAt: time(-DAY), updatedAt: time(0), ports: [], ...fields })
   const exits = updateExits(noExits, service, tasks, { before: undefined, history: 5, nodes })
-  return evaluateService(service, tasks, { nodes, exits, now: start + at * 1000 })
+  return evaluateService(service, tasks, { nodes, exits, previous, now: start + at * 1000 })
 }
 const rate = (...args: Parameters<typeof evaluate>) => serviceSeverity(evaluate(...args))
 
@@ -93,6 +94,50 @@ describe('a stop-first update', () => {
   })
 })
 
+describe('three minutes without a running task', () => {
+  const slow = { healthCheckMs: 720_000, startPeriodMs: 600_000 }
+  const stopped = task('shutdown', -DAY, 0, { containerId: 'c1' })
+  const crashed = task('failed', -DAY, 0, { message: 'started' })
+  const unhealthy = (created: number) => task('failed', created, created + 80, { message: 'starting' })
+
+  it.each([
+    ['still pulling its image', [task('preparing', 0), stopped]],
+    ['not healthy yet', [task('starting', 0), crashed]],
+    ['not healthy after 2 attempts', [task('starting', 160), unhealthy(80), unhealthy(0), stopped]],
+  ])('are an outage of a service that is %s', (progress, tasks) => {
+    expect([175, 185].map((at) => rate(slow, tasks, at))).toEqual([null, 'critical'])
+    expect(evaluate(slow, tasks, 185).reason?.plain).toContain(progress)
+  })
+
+  it('count from the return of the service’s node', () => {
+    const lost = evaluate({}, [task('new', 0), stopped], 1)
+    const waiting = evaluate({}, [task('pending', 0, 0, { error: 'no suitable node' }), stopped], 55, lost)
+    const tasks = [task('preparing', 0, 60, { nodeId: 'activated' }), stopped]
+    expect([235, 245].map((at) => rate({}, tasks, at, waiting))).toEqual([null, 'critical'])
+  })
+
+  it('count again if a task ran while Swarmdeck was asleep', () => {
+    const before = evaluate({}, [task('starting', 0), crashed], 1)
+    const tasks = [task('starting', 900), task('shutdown', 0, 900, { containerId: 'c2' }), crashed]
+    expect(rate({}, tasks, 905, before)).toBeNull()
+  })
+})
+
+it('a replica that never becomes healthy gets no new grace period with each attempt', () => {
+  const two = { mode: { kind: 'replicated', replicas: 2 }, healthCheckMs: 120_000 } as const
+  const attempts = [task('starting', 100), task('failed', 0, 100, { message: 'starting' })]
+  expect(rate(two, [...attempts, task('running', 0, 0, { slot: 2 })], 160)).toBe('degraded')
+})
+
+it('a global server is down if it loses its last node, unless that node’s alert reports it', () => {
+  const agent = { mode: { kind: 'global' as const }, constraints: ['node.labels.edge==true'] }
+  const server = { ...agent, ...withPort }
+  const tasks = [task('shutdown', -DAY, 0, { slot: null })]
+  expect([rate(server, tasks, 5), rate(server, [], 5, sampleService())]).toEqual(['critical', 'critical'])
+  expect([rate(agent, tasks, 5), rate(server, [], 5)]).toEqual([null, null])
+  expect(rate({ ...server, constraints: ['node.id==off'] }, tasks, 5)).toBeNull()
+})
+
 describe('a timer', () => {
   const timer = { restartDelayMs: DAY * 1000 }
   const run = task('complete', 0, 2)
@@ -115,6 +160,7 @@ describe('a timer', () => {
     ['its next task was rejected', {}, [held(2, { state: 'rejected', error: 'No such image' }), run]],
     ['no node accepts its next task', {}, [held(2, { state: 'pending', error: 'no suitable node' }), run]],
     ['it has a port', { ...withPort, healthCheckMs: 600_000 }, [held(2), run]],
+    ['it has a health check', { healthCheckMs: 120_000 }, [held(2), run]],
     ['it has a route', withRoute, [held(2), run]],
   ])('is a problem if %s', (_, fields, tasks) => {
     expect(rate({ ...timer, ...fields }, tasks, 120)).toBe('critical')
@@ -184,6 +230,7 @@ describe('a service that Swarm does not restart after exit code 0', () => {
 
   it.each([
     ['has a port', withPort, 600],
+    ['outlived its health check', { healthCheckMs: 120_000 }, 900],
     ['ran for days', {}, 2 * DAY],
   ])('needs a restart if it %s', (_, fields, seconds) => {
     const service = evaluate({ ...once, ...fields }, [task('complete', -seconds, 0)], 5)

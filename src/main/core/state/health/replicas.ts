@@ -7,11 +7,12 @@ import {
   isExpectedExit,
   isServer,
   isUnexpectedExit,
+  PULL_GRACE_MS,
   type ExitRules,
 } from '../../../../shared/services/taskExits.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
-export type ReplicaRules = ExitRules & Pick<Service, 'healthCheckMs' | 'stopGraceMs'>
+export type ReplicaRules = ExitRules & Pick<Service, 'stopGraceMs'>
 
 export interface Replica {
   /**
@@ -30,7 +31,6 @@ export interface Replica {
 export const START_GRACE_MS = 30_000
 /** Grace period for a "no suitable node" error, which may be temporary while other tasks are moving. */
 const PLACEMENT_GRACE_MS = 5_000
-const PULL_GRACE_MS = 10 * 60_000
 /** The spec does not show an image's own health check, so assume Docker's defaults. */
 const IMAGE_HEALTH_CHECK_MS = 2 * 60_000
 /** After this long, Swarm starts the new task although the old one is still stopping. */
@@ -91,15 +91,15 @@ function isOverdue(service: ReplicaRules, newest: Task, tasks: readonly Task[], 
   if (newest.state === 'preparing' && !attempts.some(({ state }) => state === 'rejected'))
     return waitedMs > PULL_GRACE_MS
   if (first !== newest || newest.phase !== 'starting')
-    return waitedMs > START_GRACE_MS + (isDelayed ? 0 : service.healthCheckMs)
+    return waitedMs > START_GRACE_MS + service.healthCheckMs
   // The first attempt has a grace period for each state, so that a slow pull does not use up the time to start.
-  const inStateMs = Math.max(waitedMs - PULL_GRACE_MS, Math.min(waitedMs, now - Date.parse(newest.since)))
+  const inStateMs = Math.min(waitedMs, now - Date.parse(newest.since))
   const healthCheckMs = newest.state === 'starting' ? service.healthCheckMs || IMAGE_HEALTH_CHECK_MS : 0
   return inStateMs > START_GRACE_MS + healthCheckMs
 }
 
 /** A task waits for its predecessor to stop, or for the restart delay. */
-function getEarliestStart(service: ReplicaRules, task: Task, previous: Task | undefined): number {
+export function getEarliestStart(service: ReplicaRules, task: Task, previous: Task | undefined): number {
   const createdAt = Date.parse(task.createdAt)
   if (previous === undefined) return createdAt
   if (!wasStopped(previous)) {
@@ -118,7 +118,9 @@ const wasStopped = ({ phase }: Task): boolean => phase === 'ended' || phase === 
 
 export const hasExited = ({ phase }: Task): boolean => phase === 'failed' || phase === 'complete'
 
+/** A task that failed before it became healthy keeps the message `starting`. */
 const ranPastStartup = (task: Task): boolean =>
   hasExited(task) &&
   task.state !== 'rejected' &&
+  task.message !== 'starting' &&
   Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS

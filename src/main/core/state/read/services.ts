@@ -16,7 +16,7 @@ import { listTasksOf } from './tasksByService.ts'
 
 /** Data that Swarmdeck tracks because Docker's service responses lack it: past exits and the manager's time. */
 export interface FeedHistory {
-  readonly state?: Pick<ClusterState, 'info' | 'dataFacts'>
+  readonly state?: Pick<ClusterState, 'info' | 'dataFacts' | 'services'>
   /** Returns the service's unexpected task exits, including exits of tasks that Docker has pruned. */
   exits(serviceId: string): Exits
   /** The time on the manager's clock, in milliseconds. */
@@ -65,7 +65,8 @@ export async function getService(
   const context = { before: undefined, history: DEFAULT_TASK_HISTORY, nodes }
   const exits = updateExits(history.exits(id), service, tasks, context)
   const data = { dataFacts: history.state?.dataFacts, clockAhead: history.state?.info?.clockAhead }
-  return evaluateService(service, tasks, { ...data, nodes, exits, now: history.now() })
+  const previous = history.state?.services.get(id)
+  return evaluateService(service, tasks, { ...data, nodes, exits, previous, now: history.now() })
 }
 
 /**

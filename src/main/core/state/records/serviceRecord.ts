@@ -219,12 +219,13 @@ function parseDatabase({ Spec }: ServiceRecord, raw: unknown): { database?: Data
 
 function healthCheckTimes(
   check: z.output<typeof healthCheck> | null | undefined,
-): Pick<Service, 'healthCheckMs' | 'unhealthyAfterMs'> {
+): Pick<Service, 'healthCheckMs' | 'unhealthyAfterMs' | 'startPeriodMs'> {
   if (!check || check.Test[0] === 'NONE') return { healthCheckMs: 0 }
   const retriesNs = (check.Interval || 30e9) * (check.Retries || 3)
   return {
     healthCheckMs: (check.StartPeriod + retriesNs + (check.Timeout || 30e9)) / 1e6,
     unhealthyAfterMs: retriesNs / 1e6,
+    ...(check.StartPeriod > 0 && { startPeriodMs: check.StartPeriod / 1e6 }),
   }
 }
 
