@@ -80,7 +80,7 @@ export interface AppDeps {
    */
   readonly siteChecks?: {
     /** Resolves a hostname to an IP address. Default: this computer's DNS resolver. */
-    readonly resolve?: (host: string) => Promise<{ readonly address: string }>
+    readonly resolve?: (host: string, family?: 6) => Promise<{ readonly address: string }>
     /** The interval between checks. Default: one minute. */
     readonly intervalMs?: number
   }

@@ -10,6 +10,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readLogs } from '../../core/logs/readLogs.ts'
+import { IPV6_WARNING } from './checkIpv6.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
 import { readListeners } from '../../core/hosts/containerListeners.ts'
@@ -27,6 +28,7 @@ export interface CheckTools {
    * hostname.
    */
   readonly probe: (site: ServiceSite, signal: AbortSignal, at?: string) => Promise<ProbeResult>
+  readonly failsOverIpv6?: (site: ServiceSite, signal: AbortSignal) => Promise<boolean>
 }
 
 export interface SiteHistory {
@@ -127,9 +129,15 @@ export async function checkSite(
     { ...diagnostics, isProxyBroken, ...(mayBeCdn && { matchesOurCertificate: null }) },
     Date.now(),
   )
+  const lacksIpv6 =
+    works && check.status === 'ok' && (await tools.failsOverIpv6?.(target, signal).catch(() => false))
   return {
     ...result,
-    check: { ...check, ...(response && { code: response.code, responseMs: response.responseMs }) },
+    check: {
+      ...check,
+      ...(lacksIpv6 && IPV6_WARNING),
+      ...(response && { code: response.code, responseMs: response.responseMs }),
+    },
   }
 }
 

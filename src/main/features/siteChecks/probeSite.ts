@@ -71,7 +71,7 @@ export interface ProbeOptions {
 }
 
 /** Prefers IPv4, because many networks resolve IPv6 addresses that they cannot reach. */
-export const resolveLocally = (host: string) => lookup(host, { order: 'ipv4first' })
+export const resolveLocally = (host: string, family = 0) => lookup(host, { family, order: 'ipv4first' })
 
 /** Returns null if the lookup times out. */
 const resolveWithTimeout = (host: string, resolve: ProbeOptions['resolve'] = resolveLocally) =>

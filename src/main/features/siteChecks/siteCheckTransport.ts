@@ -1,10 +1,13 @@
 // Chooses whether a cluster's websites are checked directly or through SSH. The demo cluster sends no real
 // requests.
+import { isIP } from 'node:net'
 import { probeDemoSite } from '../../../demo/apps.ts'
 import type { Core } from '../../core/core.ts'
+import { bareHost } from '../../core/dockerEndpoints/endpoint.ts'
 import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
+import { failsOverIpv6 } from './checkIpv6.ts'
 import type { CheckTools } from './checkSite.ts'
-import { probeSite } from './probeSite.ts'
+import { probeSite, resolveLocally } from './probeSite.ts'
 import { probeThroughSsh } from './probeThroughSsh.ts'
 
 export function createCheckTools(core: Core, id: string): CheckTools {
@@ -19,6 +22,20 @@ export function createCheckTools(core: Core, id: string): CheckTools {
   return {
     engine: (signal) => clusters.engine(id, signal),
     host: (nodeId, signal) => nodeConnections.host(id, nodeId, signal),
+    failsOverIpv6: async ({ url, query }, signal) => {
+      const { demo, endpoint } = clusters.connection(id)
+      if (demo || isIP(bareHost(new URL(url).hostname)) || (await (usesSsh ??= isBehindBastion())))
+        return false
+      const resolve = async (host: string) => {
+        const found = await (deps.siteChecks?.resolve ?? resolveLocally)(host, 6)
+        // Some resolvers return an IPv4-mapped address if there is no AAAA record.
+        if (found.address.includes('.')) throw new Error('No IPv6 address')
+        return found
+      }
+      const [hop] = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, transportDeps) : []
+      const options = { resolve, blocksLoopback: endpoint.kind !== 'local' }
+      return failsOverIpv6(() => probeSite(url + query, options, signal), hop?.port ?? 22)
+    },
     probe: async (site, signal, address) => {
       const { demo, endpoint } = clusters.connection(id)
       if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')

@@ -59,7 +59,7 @@ function startMonitor(
   const sites = listSites(state)
   let response: ProbeResult = ok
   let now = 0
-  const network = { isOnline: true, requests: 0, stallMs: 0 }
+  const network = { isOnline: true, requests: 0, stallMs: 0, lacksIpv6: false }
   const probe = async (): Promise<ProbeResult> => {
     network.requests += 1
     if (network.stallMs === 0) return response
@@ -71,7 +71,13 @@ function startMonitor(
     workingAddresses: { read: () => ({ ...saved }), write: (next) => void Object.assign(saved, next) },
     isReachable: async () => network.isOnline,
     check: (site, history) =>
-      checkSite(site, state, { probe, engine: unavailable, host: unavailable }, signal, history),
+      checkSite(
+        site,
+        state,
+        { probe, failsOverIpv6: async () => network.lacksIpv6, engine: unavailable, host: unavailable },
+        signal,
+        history,
+      ),
   })
   const read = () => ({ ...state, sites: sites.map((site) => monitor.describe(site)) })
   const respond = async (result: ProbeResult, seconds = 120) => {
@@ -232,4 +238,11 @@ test.each<ProbeResult>([
   await respond(ok)
   expect(await respond(failure)).toEqual(['siteDown service web'])
   expect(await start('degraded').respond(failure)).toEqual(['siteDown service web'])
+})
+
+test('warns about IPv6 next to the address, without a finding', async () => {
+  const { respond, network, read } = startMonitor()
+  network.lacksIpv6 = true
+  expect(await respond(ok)).toEqual([])
+  expect(read().sites).toMatchObject([{ state: 'up', cause: 'dns', text: 'Does not work over IPv6' }])
 })

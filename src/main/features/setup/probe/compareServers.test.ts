@@ -150,7 +150,7 @@ describe('comparing servers', () => {
   })
 
   it('blocks an IPv6 address if Docker is too old for overlay networks over IPv6', () => {
-    const ipv6 = { address: 'fd00:7::1', interface: 'eth0', mtu: 1500, defaultRoute: true }
+    const ipv6 = { address: 'fd00:7::1', interface: 'eth0', mtu: 1500, defaultRoute: false }
     const found = (version: string, context?: ComparisonContext) =>
       findingFor([check('m1', { version }, { addresses: [ipv6] }), check('m2')], 'm1', 'address', context)
     expect(found('24.0.9')).toMatchObject({

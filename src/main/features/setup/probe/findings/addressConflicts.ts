@@ -33,7 +33,7 @@ export function compareAddresses(
   peers: readonly NamedMachine[],
   context: ComparisonContext,
 ): Finding {
-  const individualFinding = addressFinding(peer.facts)
+  const individualFinding = addressFinding(peer, peer.facts)
   const [first] = peer.facts.addresses
   if (!first) return individualFinding
   const usable = uniqueAddresses(peer, peers)

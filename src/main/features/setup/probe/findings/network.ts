@@ -1,6 +1,6 @@
 // Checks a server's hostname, addresses and MTU. These checks run again when servers are compared.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
+import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
 
 export function hostnameFinding(
   target: RemedyTarget,
@@ -36,13 +36,36 @@ export function renameRemedy(
   })
 }
 
-export function addressFinding(facts: Pick<MachineFacts, 'addresses'>): Finding {
+export function addressFinding(
+  target: RemedyTarget,
+  facts: Pick<MachineFacts, 'addresses' | 'subnets'>,
+): Finding {
   const [first, ...others] = facts.addresses
   if (!first)
     return blocking(
       'address',
       'The server has no address that other nodes can reach',
       'Nodes must connect to each other directly, but this server has only loopback and container addresses.',
+    )
+  const routed = facts.addresses.filter(({ defaultRoute }) => defaultRoute)
+  const hasIpv6Bridge = facts.subnets?.some(
+    ({ name, subnet }) => name === 'docker_gwbridge' && subnet.includes(':'),
+  )
+  if (routed.length > 0 && routed.every(({ address }) => address.includes(':')) && !hasIpv6Bridge)
+    return warning(
+      'address',
+      'The server has no IPv4 default route',
+      'Tasks will not reach the internet, because Docker’s gateway network has only IPv4.',
+      [
+        manualRemedy(target, {
+          id: 'address.ipv6Gateway',
+          label: 'Create the gateway network with IPv6',
+          commands: [
+            'docker network create --ipv6 --subnet fd00:d0c:1::/64 -o com.docker.network.bridge.name=docker_gwbridge -o com.docker.network.bridge.enable_icc=false docker_gwbridge',
+          ],
+          note: 'Run this before the server joins a swarm. If docker_gwbridge already exists, remove it first.',
+        }),
+      ],
     )
   const also = others.length === 0 ? '' : `; also ${others.map((each) => each.address).join(', ')}`
   return passed('address', `${first.address} on ${first.interface}${also}`)

@@ -107,7 +107,7 @@ export function findingsOf(inspection: Inspection): Finding[] {
     swarmFinding(target, facts, { targetSwarmId: null }, getSwarmError(engine)),
     hostnameFinding(target, facts),
     clockFinding(target, facts),
-    addressFinding(facts),
+    addressFinding(target, facts),
     mtuFinding(facts),
     diskFinding(inspection),
     memoryFinding(inspection),

@@ -311,3 +311,19 @@ describe('server findings', () => {
     expect(commands(loadInspection('rocky9'), 'root')).toEqual(sudoersCommands('cloud'))
   })
 })
+
+it.each([
+  ['only IPv6', false, true, '172.18.0.0/16', 'warning'],
+  ['only IPv6, after the fix', false, true, 'fd00:d0c:1::/64', 'fine'],
+  ['both versions', true, true, '172.18.0.0/16', 'fine'],
+  ['neither version', false, false, '172.18.0.0/16', 'fine'],
+])('checks a server with a default route for %s', (_, hasIpv4, hasIpv6, subnet, severity) => {
+  const addresses = [
+    { address: '10.0.0.5', interface: 'eth1', mtu: 1500, defaultRoute: hasIpv4 },
+    { address: '2001:db8::5', interface: 'eth0', mtu: 1500, defaultRoute: hasIpv6 },
+  ]
+  const subnets = [{ name: 'docker_gwbridge', subnet, isDocker: true }]
+  expect(findingFor(withFacts(loadInspection('debianSid'), { addresses, subnets }), 'address').severity).toBe(
+    severity,
+  )
+})
