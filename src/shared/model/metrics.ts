@@ -24,6 +24,8 @@ export const nodeMetrics = z.object({
   diskTotal: bytes.nullable(),
   /** The share of its inodes that is used. Absent if unknown or unlimited. */
   inodePercent: z.number().optional(),
+  /** The directory whose disk was measured. */
+  diskPath: z.string().optional(),
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
   /**

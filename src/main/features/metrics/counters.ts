@@ -19,6 +19,7 @@ export interface HostCounters {
   readonly diskUsed: number | null
   readonly diskTotal: number | null
   readonly inodePercent?: number
+  readonly diskPath?: string | undefined
   readonly networkReceived: number | null
   readonly networkSent: number | null
   readonly pressure: { readonly cpu: number; readonly memory: number; readonly io: number } | null

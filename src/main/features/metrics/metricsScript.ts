@@ -18,7 +18,7 @@ import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
  *     m total available swapTotal swapFree (KiB)
  *     n received sent
  *     p cpu memory io
- *     d total free (KiB) inodes freeInodes, for each directory; only `d` if it cannot be measured
+ *     d total free (KiB) inodes freeInodes path, for each directory; no numbers if it cannot be measured
  *     N cpu (µs) memory limit periods throttledPeriods oomKills read written received sent
  *     N ?           container N is gone
  *     ? where       the containers' cgroups were not found
@@ -156,5 +156,5 @@ const configuredRootDir = String.raw`"$(sed -n 's/.*"data-root"[^"]*"\([^"]*\)".
 export const buildDiskScript = (rootDir: string | null, hasContainerdStore: boolean): string => String.raw`
 ${hasContainerdStore ? containerdRootFunction : ''}
 for d in ${rootDir === null ? configuredRootDir : shellQuote(rootDir)} ${hasContainerdStore ? '"$(containerd_root)"' : ''}; do
-  [ -z "$d" ] || echo d $({ df -Pk "$d" && df -Pi "$d"; } 2>/dev/null | sed -nE 's/.* ([0-9]+) +[0-9]+ +(-?[0-9]+) +([0-9]+%|-) .*/\1 \2/p')
+  [ -z "$d" ] || echo d $({ df -Pk "$d" && df -Pi "$d"; } 2>/dev/null | sed -nE 's/.* ([0-9]+) +[0-9]+ +(-?[0-9]+) +([0-9]+%|-) .*/\1 \2/p') "$d"
 done`

@@ -31,6 +31,7 @@ export function computeNodeMetrics(nodeId: string, { before, now }: ReadingPair)
     diskUsed: machine.diskUsed,
     diskTotal: machine.diskTotal,
     inodePercent: machine.inodePercent,
+    diskPath: machine.diskPath,
     networkIn: rateOf('networkReceived'),
     networkOut: rateOf('networkSent'),
     pressure: machine.pressure,

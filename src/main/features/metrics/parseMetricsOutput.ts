@@ -6,7 +6,7 @@ import type { TaskContainer } from './nodeMetricsReader.ts'
 /** Returns the key that identifies a container's line in the script output. */
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
-type DiskCounters = Pick<HostCounters, 'diskUsed' | 'diskTotal' | 'inodePercent'>
+type DiskCounters = Pick<HostCounters, 'diskUsed' | 'diskTotal' | 'inodePercent' | 'diskPath'>
 
 function toDiskCounters([total, free, inodes, freeInodes]: ReadonlyArray<
   number | null
@@ -32,7 +32,10 @@ export class ReaderOutput {
     if (key === '.') return false
     if (key === '?') this.findsContainers = false
     else this.#lines.set(key, line)
-    if (key === 'd') this.disks.push(toDiskCounters(this.#numbers('d')))
+    if (key === 'd') {
+      const disk = toDiskCounters(this.#numbers('d'))
+      this.disks.push(disk && { ...disk, diskPath: /\/.*/.exec(line)?.[0] })
+    }
     return true
   }
 

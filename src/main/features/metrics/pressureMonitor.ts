@@ -63,6 +63,7 @@ export class PressureMonitor {
       const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } = node
       check('diskFull', nodeId, getDiskPercent(node) ?? 0, left(diskUsed, diskTotal), {
         usedBytes: diskUsed ?? 0,
+        path: node.diskPath,
         ...(isLimitedByInodes(node) && { lacksInodes: true }),
       })
       check('memoryFull', nodeId, percentUsed(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))

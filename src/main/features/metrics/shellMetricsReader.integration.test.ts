@@ -59,6 +59,7 @@ case $1 in -Pk) echo '/dev/sdb ${bytes} /my data';; -Pi) echo '/dev/sdb ${inodes
     now: await reader.read([], never),
   })
   const [problem] = new PressureMonitor().update({ at: node.at, nodes: [node], tasks: [] })
+  if (problem !== undefined) expect(problem.path).toBe('/my data/docker')
   return {
     isKnown: node.diskTotal !== null,
     percent: problem?.amount,

@@ -109,6 +109,7 @@ wait; docker service update -d --constraint-rm node.hostname==node2 db`,
       expect(JSON.stringify(major)).toContain(
         'mounted by web. Check that each service supports the new version.',
       )
+      expect(JSON.stringify(major)).toContain('nofile')
       const bootIds = await onAll(`cat ${BOOT_ID_PATH}`)
       const finished = new AbortController()
       const outages: string[] = []

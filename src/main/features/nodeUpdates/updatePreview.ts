@@ -232,5 +232,14 @@ async function describeDockerMajor(
         ? 'No service mounts the Docker socket.'
         : `The Docker socket is mounted by ${names.join(', ')}. Check that each service supports the new version. For example, Docker 29 broke older Traefik versions.`,
     ),
+    ...(major === 0 || major >= 29
+      ? [
+          consequence(
+            'idle',
+            'Since Docker 29, a task can open only 1,024 files by default.',
+            'Set “ulimits: {nofile: 65536}” for busy proxies and databases.',
+          ),
+        ]
+      : []),
   ]
 }

@@ -1,12 +1,14 @@
 // Reports the Traefik mistakes that the proposed services would have.
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
+import { isTooOldFor } from '../../../shared/network/proxyService.ts'
 import { findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
 import { readDefinitions } from '../../../shared/network/traefikDefinitions.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import type { Check } from './check.ts'
+import { forEachService, warning, type Check } from './check.ts'
 
 const CODES: Record<RouteProblem['kind'], string> = {
   containerLabels: 'plan.routeInContainerLabels',
@@ -29,6 +31,21 @@ export const checkRoutes: Check = (services, { state, removedIds }) => {
     harm: finding.code === 'plan.routerConflict' ? { kind: 'outage', code: 'engine.conflict' } : undefined,
   }))
 }
+
+export const checkTraefikVersion = forEachService(({ name, after }, { nodes }) => {
+  if (!JSON.stringify(after).includes('traefik:')) return null
+  const { image, constraints, traefik } = normalizeService({
+    ID: name,
+    Version: { Index: 0 },
+    Spec: { ...after, Name: name },
+  })
+  if (traefik?.provider === null) return null
+  const tooNew = [...nodes.values()].filter(({ engineVersion }) => isTooOldFor(engineVersion, image))
+  const [node] = eligibleNodes(tooNew, constraints)
+  if (node === undefined) return null
+  const message = `${name} may find no services, because its Traefik is too old for Docker ${node.engineVersion} on ${node.hostname}.`
+  return warning('plan.traefikTooOld', name, message, 'Use Traefik 3.6.1 or newer, or 2.11.31 for version 2.')
+})
 
 /** @param services replace or add to the services in `state` */
 export function findRouteFindings(

@@ -150,3 +150,14 @@ it.each([
   )
   expect(problems.map((each) => [each.code, each.harm?.kind])).toEqual([['plan.shareStale', harm]])
 })
+
+it.each([
+  ['traefik:v3.0', '29.7.2', 'swarm', true],
+  ['traefik:v3.0', '29.7.2', 'file', false],
+  ['traefik:v3.0', '28.5.1', 'swarm', false],
+  ['traefik:v3.7', '29.7.2', 'swarm', false],
+])('for %s on Docker %s with the %s provider, warns: %s', async (Image, engineVersion, provider, warns) => {
+  const nodes = new Map([[node.id, { ...node, engineVersion }]])
+  const warnings = await warningsFor(specOf({ Image, Args: [`--providers.${provider}=true`] }), { nodes })
+  expect(warnings.join().includes('plan.traefikTooOld')).toBe(warns)
+})

@@ -17,7 +17,7 @@ import {
   checkRoutingMesh,
   checkUnpinnedPorts,
 } from './checkPorts.ts'
-import { checkRoutes } from './checkRoutes.ts'
+import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
 import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
@@ -37,6 +37,7 @@ export const CHECKS: readonly Check[] = [
   checkStaleMount,
   checkImage,
   checkRoutes,
+  checkTraefikVersion,
   checkPortConflicts,
   checkRelayConflicts,
   checkRelayInVm,

@@ -5,6 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { getDockerMessage } from '../../core/docker/toAppError.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { checkRegistryAuth } from '../../core/docker/api/system.ts'
 
@@ -45,8 +46,12 @@ export async function checkCredentials(
         },
       )
     }
+    const failure = classifyPullFailure(message)
     throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${message}`, {
-      hint: 'Check the registry’s address. The registry must be reachable from the node that Swarmdeck is connected to.',
+      hint:
+        failure?.kind === 'certificate'
+          ? failure.remedy
+          : 'Check the registry’s address. The registry must be reachable from the node that Swarmdeck is connected to.',
     })
   }
 }

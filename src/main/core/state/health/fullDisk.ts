@@ -17,6 +17,7 @@ export interface DiskContents {
 
 export interface DiskDetails {
   readonly usedBytes?: number
+  readonly path?: string | undefined
   /** True if the number of files is the limit, not their size. */
   readonly lacksInodes?: boolean
   /** Set once the disk has been measured. `fullInMs` is set if the disk will be full within a day. */
@@ -56,17 +57,18 @@ export function describeFullDisk(
   name: string,
   pressure: DiskDetails & { readonly id: string; readonly amount: number; readonly left: number },
 ): Pick<Finding, 'text' | 'because' | 'remedy' | 'action'> {
-  const { id, amount, left, disk } = pressure
+  const { id, amount, left, disk, path } = pressure
+  const label = path === undefined ? 'Docker’s data disk' : `the disk that holds ${path}`
   if (pressure.lacksInodes)
     return {
       text: `${name} has too many files on its disk`,
-      because: `${amount}% of the inodes on Docker’s data disk are used`,
-      remedy: `Delete files or unused images. To find the folders with the most files, run “du --inodes -x -d 3 DIR | sort -n | tail” as root on ${name}, where DIR is Docker’s data directory.`,
+      because: `${amount}% of the inodes on ${label} are used`,
+      remedy: `Delete files or unused images. To find the folders with the most files, run “du --inodes -x -d 3 DIR | sort -n | tail” as root on ${name}, where DIR is ${path ?? 'Docker’s data directory'}.`,
       action: null,
     }
   return {
     text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatDuration(disk.fullInMs)}` : ''}`,
-    because: `${amount}% of Docker’s data disk is used${describeDiskUsage(disk?.parts ?? [])}`,
+    because: `${amount}% of ${label} is used${describeDiskUsage(disk?.parts ?? [])}`,
     remedy: null,
     action: null,
     ...suggestFix(id, name, pressure),
