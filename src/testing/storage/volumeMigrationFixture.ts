@@ -11,7 +11,8 @@ import type { ShareInput } from '../../shared/model/data/networkShare.ts'
 import { draftMigration } from '../../shared/state/migrationForm.ts'
 import type { Volume } from '../../shared/model/data/volume.ts'
 
-export const clientOf = ({ app, context }: LabApp) => localClient(contract, app.handlers, context.caller)
+export const clientOf = ({ app, context }: Pick<LabApp, 'app' | 'context'>) =>
+  localClient(contract, app.handlers, context.caller)
 
 export async function runToSuccess(lab: LabApp, action: ActionInput, timeoutMs?: number): Promise<Operation> {
   const operation = await lab.runToEnd(action, timeoutMs)

@@ -35,6 +35,7 @@ export interface StepStatus {
   readonly exitCode?: number
   readonly evidence?: string | undefined
   readonly failedServices?: string[]
+  readonly hasNodeFault?: boolean
   /** Replaces the undo, for an action that had to wait before it could plan its changes. */
   readonly undo?: Action | null
 }

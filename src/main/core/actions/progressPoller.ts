@@ -27,6 +27,8 @@ export interface PollStatus {
   /** Set by a poller that watches several services. */
   readonly failedServices?: string[]
   readonly failsHealthCheck?: boolean
+  /** True if the change failed only because of a node, so that a rollback would fail too. */
+  readonly hasNodeFault?: boolean
   /** See `Operation.evidence`. */
   readonly evidence?: string | undefined
 }

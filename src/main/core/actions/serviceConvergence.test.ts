@@ -205,7 +205,7 @@ test('a rollback reports why the new version did not start, even after it comple
   const tried = [task('culprit', 1, 'rejected', { image: 'web:9', error }), task('later', 2, 'failed')]
   const spec = { image: 'web:0' }
   const message = 'update rolled back due to failure or early termination of task culprit'
-  const why = `the image cannot be pulled: web:9 (engine: ${error})`
+  const why = `the image cannot be pulled on node1: web:9 (engine: ${error})`
   expect(poll(running(2), { state: 'rollback_started', message, spec, tried }).detail).toBe(
     `Rolling back: ${why}`,
   )

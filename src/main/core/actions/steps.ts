@@ -80,7 +80,7 @@ export interface StepsSummary {
   /** A short description of the overall progress. If missing or null, the latest step update is shown. */
   now?(): string | null
   /** Returns the result after all steps have run. A plain string is treated as a success message. */
-  done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode'>
+  done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode' | 'hasNodeFault'>
   /**
    * Describes the state that a failed or stopped operation left behind. Returns one sentence without a period.
    * It is called after the cleanup steps.

@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { ExitRules } from '../../../shared/services/taskExits.ts'
-import { describeTaskFailure } from '../state/health/taskFailure.ts'
+import { describeTaskFailure, isNodeFault } from '../state/health/taskFailure.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { describeSchedulingError } from '../state/health/schedulingError.ts'
 import { formatList } from './previewText.ts'
@@ -34,8 +34,8 @@ export function explainTaskFailure(
   nodes: ProblemContext['nodes'],
 ): string {
   const node = task.nodeId === null ? null : (nodes.get(task.nodeId)?.hostname ?? null)
-  // The error of a `complete` task comes from Swarmdeck.
-  const dockerMessage = task.state === 'complete' ? '' : (task.error ?? '')
+  // The error of a `complete` task comes from Swarmdeck. The error of a node's fault is long, so it goes to the log.
+  const dockerMessage = task.state === 'complete' || isNodeFault(task.error) ? '' : (task.error ?? '')
   return withDockerMessage(describeTaskFailure(task, { node, ports: service.ports }), dockerMessage)
 }
 
@@ -63,5 +63,8 @@ export function describeDownNodes(tasks: readonly TaskPlacement[], nodes: Nodes)
 
 function withDockerMessage(reason: string, dockerMessage: string): string {
   const clause = reason.charAt(0).toLowerCase() + reason.slice(1)
-  return reason.includes(dockerMessage) ? clause : `${clause} (engine: ${dockerMessage})`
+  const quote = /: (.+)$/s.exec(reason)?.[1]
+  const isQuoted =
+    quote !== undefined && quote.length > dockerMessage.length / 2 && dockerMessage.includes(quote)
+  return isQuoted || reason.includes(dockerMessage) ? clause : `${clause} (engine: ${dockerMessage})`
 }

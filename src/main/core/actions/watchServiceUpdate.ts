@@ -26,7 +26,13 @@ import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { readLogTail } from '../logs/readLogTail.ts'
 import { evidenceOf } from '../state/health/explainServiceState.ts'
-import { isUnhealthy, PROBABLY_UNHEALTHY } from '../state/health/taskFailure.ts'
+import {
+  isNodeFault,
+  isUnhealthy,
+  MISSING_SUBPATH,
+  PROBABLY_UNHEALTHY,
+  remedyFor,
+} from '../state/health/taskFailure.ts'
 import { explainDeniedChown } from '../state/health/mountFailure.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
@@ -136,17 +142,21 @@ export function watchServiceUpdate(
       const { culprit } = convergence
       if (culprit === undefined || !['failed', 'paused', 'rolledBack'].includes(status.state))
         return { ...status, timeoutMs }
+      const hasNodeFault = isNodeFault(culprit.error)
       const output = [
         ...(withEvidence ? await readLastLines(engine, culprit, signal) : []),
-        ...(culprit.healthCheck === undefined ? [] : [evidenceOf(culprit) ?? '']),
+        ...(culprit.healthCheck === undefined && !hasNodeFault ? [] : [evidenceOf(culprit) ?? '']),
       ]
       const failsHealthCheck = isUnhealthy(culprit) && culprit.error !== PROBABLY_UNHEALTHY
-      const cause = service.data.shares === undefined ? null : explainDeniedChown(output)
+      const isFixedOnNode = hasNodeFault || MISSING_SUBPATH.test(culprit.error ?? '')
+      const remedy = isFixedOnNode ? remedyFor(culprit, service)?.replace(/\.$/, '') : undefined
+      const cause = remedy ?? (service.data.shares === undefined ? null : explainDeniedChown(output))
       // The output stays out of `detail`, which also goes to the audit log and to alert channels.
       return {
         ...status,
         ...(cause !== null && { detail: `${status.detail}. ${cause}` }),
         failsHealthCheck,
+        hasNodeFault,
         log: status.log.toSpliced(-1, 0, ...output),
         ...toEvidence(output),
       }

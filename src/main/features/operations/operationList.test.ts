@@ -84,3 +84,14 @@ describe('a later operation', () => {
     expect(run(earlier, later, state)).toEqual({ isSuperseded, canUndo })
   })
 })
+
+it.each([
+  [{ kind: 'service.rollback', service: 'web' }, true, false],
+  [{ kind: 'service.rollback', service: 'web' }, false, true],
+  [{ kind: 'stack.remove', stack: 'shop' }, true, true],
+])('for the undo %o and a node’s fault (%s), offers the undo: %s', (undo, hasNodeFault, isOffered) => {
+  const list = new OperationList()
+  list.add(sampleOperation({ id: 'a', undo: action.parse(undo) }), () => {})
+  list.update('a', { state: 'paused', progress: null, detail: '', log: [], hasNodeFault })
+  expect(list.get('a').undo !== null).toBe(isOffered)
+})

@@ -15,6 +15,13 @@ interface Entry {
 }
 
 const MAX_FINISHED = 200
+const ROLLBACK_KINDS = new Set([
+  'stack.restore',
+  'service.rollback',
+  'service.image',
+  'service.edit',
+  'app.switch',
+])
 const MAX_LOG_LINES = 200
 
 export class OperationList implements Listed {
@@ -88,6 +95,7 @@ export class OperationList implements Listed {
       advice,
       links,
       failedServices,
+      hasNodeFault,
     }: PollStatus & Pick<Operation, 'advice' | 'links'> & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
     error: AppError | null = null,
   ): void {
@@ -104,6 +112,8 @@ export class OperationList implements Listed {
       progress?.total === before.progress?.total
     if (isUnchanged) return
     const at = new Date().toISOString()
+    const nextUndo = undo ?? before.undo
+    const wouldUndoFail = hasNodeFault === true && ROLLBACK_KINDS.has(nextUndo?.kind ?? '')
     entry.operation = {
       ...before,
       state,
@@ -118,7 +128,7 @@ export class OperationList implements Listed {
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,
       // If Docker has already rolled the change back, there is nothing left to undo.
-      undo: state === 'rolledBack' ? null : (undo ?? before.undo),
+      undo: state === 'rolledBack' || wouldUndoFail ? null : nextUndo,
       log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-MAX_LOG_LINES),
     }
     if (ended) entry.onEnd(entry.operation)

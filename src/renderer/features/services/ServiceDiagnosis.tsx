@@ -145,11 +145,13 @@ function getSuggestedFixes(
   specificRemedy: PlacementRemedy | undefined,
 ): readonly PlacementRemedy[] {
   if (serviceSeverity(service) === null) return []
-  const { name, mode } = service
+  const { name, mode, reason } = service
   const action = finding?.action?.action
   const fix = specificRemedy ?? suggestFix(service, tasks, finding)
   // A rollback or any other update would make a stale mount permanent.
   if (action?.kind === 'volume.relocate' && fix !== null) return [fix]
+  // A finding offers every useful rollback, unless a more specific fix takes its place.
+  const rollback = finding === undefined || reason?.lacks || reason?.isKilled ? suggestRollback(service) : []
   return [
     ...(action?.kind === 'service.restart'
       ? [
@@ -161,7 +163,7 @@ function getSuggestedFixes(
         ]
       : []),
     ...(fix === null ? [] : [fix]),
-    ...(action?.kind === 'service.rollback' ? [rollbackRemedy(name)] : suggestRollback(service)),
+    ...(action?.kind === 'service.rollback' ? [rollbackRemedy(name)] : rollback),
     ...(specificRemedy === undefined ? suggestFiles(service, tasks) : []),
     ...(mode.kind === 'replicated' && mode.replicas > 0
       ? [

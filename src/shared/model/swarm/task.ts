@@ -46,6 +46,8 @@ export const task = z.object({
   error: z.string().nullable(),
   /** If a health check stopped the task, the check's last result, such as `exit 7: connection refused`. */
   healthCheck: z.string().optional(),
+  /** True if a health check stopped the task, and its log ends with a failed lookup of `tasks.SERVICE`. */
+  cannotResolveReplicas: z.boolean().optional(),
   exitCode: z.number().int().nullable(),
   containerId: z.string().nullable(),
   image: z.string(),

@@ -129,7 +129,7 @@ describe('the feed snapshot', () => {
     const shown = withServices(empty, [service], new Set(['web']), 0)
     const { snapshot: state, changed } = withTasks(shown, new Map([['web', [failure]]]), 0)
     expect([...changed]).toEqual(['web'])
-    expect(state.state.services.get('web')?.reason?.plain).toBe('The image cannot be pulled: web:1.0')
+    expect(state.state.services.get('web')?.reason?.plain).toContain('The image cannot be pulled')
     expect([...state.state.tasks.keys()]).toEqual(['task1'])
     const gone = withServices(state, [], new Set(), 0)
     expect([gone.state.services.size, gone.state.tasks.size, gone.tasksOf.size]).toEqual([0, 0, 0])

@@ -10,6 +10,7 @@ import type { ClusterState } from '../clusterState.ts'
 import type { Finding } from './finding.ts'
 import { describePressure } from './resourcePressure.ts'
 import { listStaleVolumes, offerRemount } from './shareFindings.ts'
+import { isNodeFault } from './taskFailure.ts'
 
 type Diagnosis = Partial<Pick<Finding, 'because' | 'remedy' | 'action'>>
 
@@ -33,8 +34,18 @@ export function diagnoseService(service: Service, state: ClusterState, mayScan: 
         action: { kind: 'service.image', service: name, image, withRegistryAuth: true },
       },
     }
+  if (isNodeFault(reason.taskError ?? reason.engine)) {
+    // An update stays paused after its tasks have recovered, and a restart finishes it.
+    const canResume = service.health === 'paused' && service.running >= service.desired
+    return { action: reason.needsRestart || canResume ? offerRestart(name) : null }
+  }
   return diagnoseKill(service, state) ?? { action: suggestRollbackOrRestart(service, state) }
 }
+
+const offerRestart = (name: string): Finding['action'] => ({
+  label: `Restart ${name}`,
+  action: { kind: 'service.restart', service: name },
+})
 
 const getLoads = memoize((tasks: ClusterState['tasks'], services: ClusterState['services']) =>
   loadsOf(tasks.values(), services),
@@ -115,6 +126,5 @@ function suggestRollbackOrRestart(
   const isUnfinished = update.state === 'paused' || update.state === 'updating'
   if (canRollBack && !isPreviousBroken && (isUnfinished || (update.state === 'completed' && !hasOtherCause)))
     return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
-  if (!reason?.needsRestart) return null
-  return { label: `Restart ${name}`, action: { kind: 'service.restart', service: name } }
+  return reason?.needsRestart ? offerRestart(name) : null
 }

@@ -62,7 +62,7 @@ describe('scheduler errors', () => {
 
 describe('why a service is unhealthy', () => {
   it.each([
-    ['No such image: registry.lab:5000/nope:9.9', 'The image cannot be pulled: web:1.0'],
+    ['No such image: registry.lab:5000/nope:9.9', 'The image cannot be pulled on alpha: web:1.0'],
     [
       'pull access denied for web, repository does not exist or may require docker login',
       'The image web:1.0 cannot be pulled on alpha: the registry denied access',
@@ -77,7 +77,7 @@ describe('why a service is unhealthy', () => {
     ],
     [
       'starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: exec: "/nonexistent": stat /nonexistent: no such file or directory: unknown',
-      'The command “/nonexistent” was not found in the image',
+      'The command “/nonexistent” was not found in the image on alpha',
     ],
     [
       'starting container failed: driver failed programming external connectivity on endpoint: Bind for 0.0.0.0:8080 failed: port is already allocated',
@@ -88,7 +88,7 @@ describe('why a service is unhealthy', () => {
     ['something unheard of', 'The task cannot run on alpha: something unheard of'],
     [
       'starting container failed: unable to find user nobody2: no matching entries in passwd file',
-      'The image has no user named “nobody2”',
+      'The image on alpha has no user named “nobody2”',
     ],
   ])('explains "%s"', (engine, expected) => {
     const reason = explainServiceState(sampleService({ running: 0 }), [failed(engine)], nodes, now)

@@ -16,11 +16,15 @@ const tasks = [
 ]
 
 /** Docker reports every stopped container with a health check as `unhealthy`. */
-async function fakeNode(failures: number) {
+async function fakeNode(failures: number, log = '') {
   const killedWithContainer = { ExitCode: 137, Output: '' }
   const Log = [{ ExitCode: 1, Output: 'busy\n' }, killedWithContainer]
   const Health = { Status: 'unhealthy', FailingStreak: failures + 1, Log }
-  const fake = await fakeEngine(() => ({ body: { Config: { Healthcheck: {} }, State: { Health } } }))
+  const fake = await fakeEngine(({ path }) => ({
+    body: path.endsWith('/logs')
+      ? Buffer.from(`${log}\n`)
+      : { Config: { Healthcheck: {} }, State: { Health } },
+  }))
   onTestFinished(() => fake.close())
   return fake.engine
 }
@@ -59,4 +63,13 @@ it.for([
   const nodeEngine = () => Promise.reject(new AppError('timeout', 'The node did not respond.'))
   const inspector = new HealthCheckInspector({ nodeEngine, onCorrection: () => {} })
   expect(await inspector.correct({ ...service, ...spec }, tasks, 20_000)).toMatchObject([{ phase }])
+})
+
+it.for([
+  ["ping: bad address 'tasks.kv'", true],
+  ["kv: bad address 'tasks.db'", undefined],
+] as const)('reads “%s” in the log as a wait for replicas: %s', async ([log, expected]) => {
+  const inspector = new HealthCheckInspector({ nodeEngine: () => fakeNode(3, log), onCorrection: () => {} })
+  const [task] = await inspector.correct({ ...service, name: 'kv' }, tasks, 20_000)
+  expect(task?.cannotResolveReplicas).toBe(expected)
 })

@@ -6,16 +6,17 @@ import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { getRunMs, isTimer } from '../../../../shared/services/taskExits.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
-import { inspectContainer } from '../../docker/api/containers.ts'
+import { inspectContainer, readContainerLogs } from '../../docker/api/containers.ts'
 import { isNotFound } from '../../docker/notFound.ts'
 import { newestPerSlot } from '../taskOrder.ts'
-import { isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
+import { failsToResolveItself, isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
 import { abortAfter, waitAtMost } from '../../../../shared/util/withTimeout.ts'
 
 export const INSPECT_TIMEOUT_MS = 8_000
 const RETRY_DELAY_MS = 60_000
 const MAX_CACHED_TASKS = 20_000
 const MAX_OUTPUT_LENGTH = 500
+const MAX_LOG_LINES = 10
 /** Docker's default for Healthcheck.Retries. */
 const DEFAULT_RETRIES = 3
 const KILLED = 137
@@ -85,7 +86,7 @@ export class HealthCheckInspector {
   }
 
   async #update(inspection: Inspection, service: Service, task: Task): Promise<void> {
-    const correction = await this.#inspect(task).catch((error: unknown) => {
+    const correction = await this.#inspect(service, task).catch((error: unknown) => {
       if (!isNotFound(error)) inspection.retryAt = Date.now() + RETRY_DELAY_MS
       return inferFromSpec(service, task)
     })
@@ -95,7 +96,7 @@ export class HealthCheckInspector {
     if (isChanged) this.#deps.onCorrection(service.id)
   }
 
-  async #inspect(task: Task): Promise<Inspection['correction']> {
+  async #inspect(service: Service, task: Task): Promise<Inspection['correction']> {
     if (task.nodeId === null || task.containerId === null) return null
     const signal = abortAfter(INSPECT_TIMEOUT_MS)
     const engine = await this.#deps.nodeEngine(task.nodeId, signal)
@@ -109,9 +110,15 @@ export class HealthCheckInspector {
     if (!isUnhealthy(task) && streak - Number(wasCutShort) < retries) return null
     const check = (wasCutShort ? log.slice(0, -1) : log).findLast(({ ExitCode }) => ExitCode !== 0)
     const output = check?.Output.trim().slice(-MAX_OUTPUT_LENGTH) || 'no output'
+    const request = { tail: MAX_LOG_LINES, about: `log of ${task.name}` }
+    const tail = await readContainerLogs(engine, task.containerId, signal, request).catch(() => '')
+    const lines = String(tail).split('\n')
+    // The plain name does not count, because many programs print their name on every line.
+    const cannotResolveReplicas = lines.some((line) => failsToResolveItself(line, service, ['tasks.']))
     return {
       phase: 'failed',
       error: task.error ?? UNHEALTHY,
+      ...(cannotResolveReplicas && { cannotResolveReplicas }),
       ...(check !== undefined && { healthCheck: `exit ${check.ExitCode}: ${output}` }),
     }
   }

@@ -12,6 +12,7 @@ import {
   startLabInstance,
   type LabInstance,
 } from '../../../../testing/lab/isolatedLabApp.ts'
+import { clientOf } from '../../../../testing/storage/volumeMigrationFixture.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const WEB = `${REGISTRY}/web:1.0`
@@ -359,6 +360,62 @@ describe.skipIf(!canStartLab)('the offered remedy ends', { timeout: 300_000 }, (
     await sh(`ip link delete $(ip link show type vxlan | grep -o 'vx-[^:]*')`, 'node2')
     await waitForTask('blocked', 'Running')
     await sh('docker service rm blocked')
+  })
+
+  it('replicas that wait for each other', async () => {
+    await sh('docker network create -d overlay peers')
+    const check = `--health-interval 3s --health-retries 1 --dns 127.0.0.1 --health-cmd 'wget -qO- http://127.0.0.1/'`
+    const command = `sh -c 'until busybox ping -c1 tasks.kv; do sleep 1; done; echo found; sleep 9999'`
+    await create(
+      'kv',
+      `--network peers --endpoint-mode dnsrr --replicas 2 ${ON_NODE1} ${check} ${WEB} ${command}`,
+    )
+    await expectAdvice('kv', 'disable the health check')
+    await update('kv', '--no-healthcheck --update-parallelism 0')
+    await vi.waitFor(
+      async () => expect(await sh('docker logs $(docker ps -qlf name=kv)')).toContain('found'),
+      WAIT,
+    )
+    await sh('docker service rm kv')
+  })
+
+  it('a missing subpath', async () => {
+    await create('cam', `${ON_NODE2} --mount type=volume,src=media,dst=/data,volume-subpath=config ${WEB}`)
+    await expectAdvice('cam', 'Create it in the volume')
+    await sh('mkdir /var/lib/docker/volumes/media/_data/config', 'node2')
+    await waitForTask('cam', 'Running')
+    await sh('docker service rm cam')
+  })
+
+  it('a firewall reload', async () => {
+    const { app, context } = instance
+    const deploy = async (tag: string) => {
+      const web = {
+        image: `${REGISTRY}/web:${tag}`,
+        stop_grace_period: '1s',
+        ports: [{ mode: 'host', published: 8804, target: 80 }],
+        deploy: { endpoint_mode: 'dnsrr', placement: { constraints: ['node.hostname==node2'] } },
+      }
+      const text = JSON.stringify({ services: { web } })
+      const source = { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] }
+      const plan = await clientOf(instance).stacks.plan({ connectionId, stack: 'wall', source })
+      return instance.runToEnd(connectionId, { kind: 'stack.deploy', stack: 'wall', plan: plan.id })
+    }
+    expect(await deploy('1.0')).toMatchObject({ state: 'converged' })
+    await sh('nft flush ruleset', 'node2')
+    expect(await deploy('2.0')).toMatchObject({
+      detail: expect.stringMatching(
+        /on node2 were deleted, probably by a firewall reload. Restart Docker on that node$/,
+      ),
+      undo: null,
+    })
+    await expectAdvice('wall_web', 'Restart Docker')
+    expect(JSON.stringify(await app.handlers.cluster.health({ connectionId }, context))).not.toContain(
+      'service.rollback',
+    )
+    await sh('service docker restart', 'node2')
+    await vi.waitFor(() => sh(`curl -fsm 2 http://${lab.address('node2')}:8804/`), WAIT)
+    await sh('docker stack rm wall')
   })
 
   // After these tests, the registry requires a login.

@@ -8,6 +8,7 @@ import type { ClusterState } from '../clusterState.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { describeFullDisk, type DiskContents } from './fullDisk.ts'
 import { clusterHealth } from './health.ts'
+import { describeTaskFailure } from './taskFailure.ts'
 
 function findProblem(fields: Partial<Service>, tasks: Task[], more: Partial<ClusterState> = {}) {
   const service = sampleService(fields)
@@ -132,4 +133,45 @@ it.each([
   })
   expect(remedy).toContain(text)
   expect(action?.action.kind).toBe(kind)
+})
+
+describe('a start failure', () => {
+  const FIREWALL =
+    'starting container failed: failed to set up container networking: driver failed programming external connectivity on endpoint fw.1.5gkr (0130): Unable to enable DNAT rule:  (iptables failed: iptables --wait -t nat -A DOCKER -p tcp -d 0/0 --dport 8804 -j DNAT --to-destination 172.17.0.2:80: iptables: No chain/target/match by that name.\n (exit status 1))'
+  const SUBPATH =
+    'starting container failed: cannot access path /var/lib/docker/volumes/cam_media/_data/config/a: lstat /var/lib/docker/volumes/cam_media/_data/config: no such file or directory'
+  const paused = {
+    health: 'paused',
+    canRollBack: true,
+    update: { ...update, state: 'paused', message: 'update paused due to failure of task t1' },
+  } as const
+
+  it.each([
+    [FIREWALL, undefined],
+    ['error creating vxlan interface: file exists', undefined],
+    ['mkdir /var/lib/docker/overlay2/a-init: no space left on device', undefined],
+    ['failed to register layer: no space left on device', 'service.rollback'],
+    [SUBPATH, 'service.rollback'],
+  ])('with “%s” offers %s', (error, kind) => {
+    expect(findProblem({ ...paused, running: 0 }, [failed(error)])?.action?.action.kind).toBe(kind)
+  })
+
+  it('offers a restart if the update is still paused while all replicas run', () => {
+    expect(findProblem({ ...paused, running: 1, desired: 1 }, [failed(FIREWALL)])?.action?.action.kind).toBe(
+      'service.restart',
+    )
+  })
+
+  it.each([
+    [FIREWALL, 'rules of Docker on node3 were deleted'],
+    [SUBPATH, 'The folder config/a does not exist in the volume cam_media on node3'],
+    ['starting container failed: odd', 'cannot start on node3: odd'],
+  ])('with “%s” names its node', (error, text) => {
+    expect(describeTaskFailure(failed(error), { node: 'node3', ports: [] })).toContain(text)
+  })
+})
+
+it('names the folder whose disk is full', () => {
+  const pressure = { id: 'n1', amount: 92, left: 0, path: '/var/lib/containerd' }
+  expect(describeFullDisk('node1', pressure).because).toContain('holds /var/lib/containerd')
 })

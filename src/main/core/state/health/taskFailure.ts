@@ -1,7 +1,7 @@
 // Translates the many different Docker errors for failed or rejected tasks into plain language.
 import type { PublishedPort, Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { parseMountFailure, mountRemedy } from './mountFailure.ts'
+import { parseMountFailure, mountRemedy, STALE_HANDLE } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
 import { isPoolOverlapError } from '../../../../shared/network/addresses.ts'
 import { parseImage } from '../../docker/imageReference.ts'
@@ -39,17 +39,44 @@ export function mayLackCredentials({ error, image }: Pick<Task, 'error' | 'image
 
 const hasLeftoverInterface = (error: string): boolean => /creating vxlan interface: file exists/.test(error)
 
+/** Without a chain of Docker's in the command, the same message means that the kernel lacks a module. */
+const lacksFirewallRules = (error: string): boolean =>
+  /ip6?tables.* DOCKER.*(?:No chain\/target\/match by that name|Chain '\S+' does not exist)/s.test(error)
+
+/**
+ * Whether the node is at fault, so that a rollback is no remedy. A port, path or share does not count, because the
+ * update may have changed it. Neither does a failed pull, because the node may still have the previous image.
+ */
+export const isNodeFault = (error: string | null | undefined): boolean =>
+  typeof error === 'string' &&
+  !isPullFailure(error) &&
+  (lacksFirewallRules(error) ||
+    hasLeftoverInterface(error) ||
+    isPoolOverlapError(error) ||
+    STALE_HANDLE.test(error) ||
+    /no space left on device|input\/output error|no such container|ip6?tables failed/i.test(error))
+
+export const MISSING_SUBPATH = /cannot access path .*?\/volumes\/([^/]+)\/_data\/(.+?): lstat .*no such file/
+
 /** The lookup errors of BusyBox, curl, GNU Wget, Go, Node.js, Java, glibc and musl. */
 const FAILED_LOOKUP =
   /bad address|(?:not|n't|unable to|failed to) resolve|no such host|ENOTFOUND|EAI_AGAIN|UnknownHost|name or service not known|failure in name resolution/i
 
 type ServiceName = Pick<Service, 'name' | 'stack'>
 
-function failsToResolveItself(output: string, { name, stack }: ServiceName): boolean {
+/** @param prefixes the accepted prefixes of the service's name */
+export function failsToResolveItself(
+  output: string,
+  { name, stack }: ServiceName,
+  prefixes = ['', 'tasks.'],
+): boolean {
   const alias = stack !== null && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
   // A path stays one word, so that `/app/check.js` does not count as the host `app`.
-  const words = output.split(/[^\w./-]+/).map((word) => word.replace(/^tasks\./, ''))
-  return FAILED_LOOKUP.test(output) && (words.includes(name) || words.includes(alias))
+  const words = output.split(/[^\w./-]+/)
+  return (
+    FAILED_LOOKUP.test(output) &&
+    prefixes.some((each) => words.includes(each + name) || words.includes(each + alias))
+  )
 }
 
 /** A task that exits this soon after its creation counts as failing at startup. */
@@ -76,15 +103,20 @@ function describeKnownError(task: Task, onNode: string, ports: FailureContext['p
     if (cause === undefined && mayLackCredentials(task))
       return `The image ${image} cannot be pulled${onNode}: the service’s registry credentials may be missing or expired`
     return cause === undefined
-      ? `The image cannot be pulled: ${image}`
+      ? `The image cannot be pulled${onNode}: ${image}`
       : `The image ${image} cannot be pulled${onNode}: ${cause}`
   }
+  if (lacksFirewallRules(error))
+    return `The firewall rules of Docker${onNode} were deleted, probably by a firewall reload`
   if (hasLeftoverInterface(error)) return `A leftover VXLAN interface blocks the service’s network${onNode}`
-  if (lacksAddress(task)) return 'A network of the service may have no free addresses'
+  if (lacksAddress(task))
+    return `A network of the service may have no free addresses${onNode && ` for a task${onNode}`}`
   if (isPoolOverlapError(error)) return `The service’s network overlaps a local Docker network${onNode}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
   if (path !== undefined) return `A bind mount failed: ${path} does not exist${onNode}`
+  const [, volume, subpath] = MISSING_SUBPATH.exec(error) ?? []
+  if (subpath !== undefined) return `The folder ${subpath} does not exist in the volume ${volume}${onNode}`
   const mount = parseMountFailure(error)
   if (mount !== null) {
     const subject = mount.volume === null ? 'A volume' : `The volume ${mount.volume}`
@@ -105,32 +137,32 @@ function describeKnownError(task: Task, onNode: string, ports: FailureContext['p
     if (/exec format error/i.test(error))
       return `The executable is built for the wrong CPU architecture${onNode}`
     return command === undefined
-      ? 'The container’s command was not found in the image'
-      : `The command “${command}” was not found in the image`
+      ? `The container’s command was not found in the image${onNode}`
+      : `The command “${command}” was not found in the image${onNode}`
   }
   if (/permission denied/i.test(error) && /exec/i.test(error))
-    return 'The container’s command is not executable'
+    return `The container’s command is not executable${onNode}`
   if (/network .*(?:not found|could not|no available)/i.test(error))
     return `The service’s network is not ready${onNode}`
   if (/(?:secret|config) .*not found|invalid .*(?:secret|config) reference/i.test(error)) {
-    return 'A required secret or config is missing'
+    return `A required secret or config is missing${onNode}`
   }
   if (/no space left on device/i.test(error)) return `The disk is full${onNode}`
-  return describeStartFailure(error)
+  return describeStartFailure(error, onNode)
 }
 
 /** Extracts the cause from a container start error. Null for any other error. */
-function describeStartFailure(error: string): string | null {
+function describeStartFailure(error: string, onNode: string): string | null {
   const user = /unable to find (user|group) ([^\s:]+)/i.exec(error)
-  if (user !== null) return `The image has no ${user[1]?.toLowerCase()} named “${user[2]}”`
+  if (user !== null) return `The image${onNode} has no ${user[1]?.toLowerCase()} named “${user[2]}”`
   const log = /(?:initialize|create) logging driver: (.+)$/is.exec(error)?.[1]
-  if (log !== undefined) return `The log driver cannot start (${log.trim()})`
+  if (log !== undefined) return `The log driver cannot start${onNode} (${log.trim()})`
   const sysctl = /sysctl "?([\w./-]+)"?/i.exec(error)?.[1] ?? /open \/proc\/sys\/([\w./-]+)/.exec(error)?.[1]
-  if (sysctl !== undefined) return `The sysctl ${sysctl.replaceAll('/', '.')} cannot be set`
+  if (sysctl !== undefined) return `The sysctl ${sysctl.replaceAll('/', '.')} cannot be set${onNode}`
   if (/trying to mount a directory onto a file/i.test(error)) {
     const path = /\bat "([^"]+)"/.exec(error)?.[1] ?? / to rootfs at "?([^\s":]+)/.exec(error)?.[1]
     const where = path === undefined ? '' : ` at ${path}`
-    return `A config, secret or bind mount${where} tries to mount a file onto a folder, or a folder onto a file`
+    return `A config, secret or bind mount${where}${onNode} tries to mount a file onto a folder, or a folder onto a file`
   }
   if (!/^starting container failed|failed to create (?:shim )?task/i.test(error)) return null
   const cause = error
@@ -139,7 +171,7 @@ function describeStartFailure(error: string): string | null {
       '',
     )
     .replace(/: unknown$/, '')
-  return `The container cannot start: ${cause}`
+  return `The container cannot start${onNode}: ${cause}`
 }
 
 /** Conventional exit codes, common to all shells and runtimes. */
@@ -212,7 +244,7 @@ export function missingPathRemedy(
 
 /** What to do about a failure, in one or two sentences. Undefined if the error does not reveal a fix. */
 export function remedyFor(
-  task: Pick<Task, 'error' | 'phase' | 'image' | 'healthCheck'>,
+  task: Pick<Task, 'error' | 'phase' | 'image' | 'healthCheck' | 'cannotResolveReplicas'>,
   service: ServiceName,
 ): string | undefined {
   const error = task.error ?? ''
@@ -221,6 +253,10 @@ export function remedyFor(
   }
   if (failsToResolveItself(task.healthCheck ?? '', service))
     return 'The health check looks up the service’s own name, but Swarm publishes that name only after a task is healthy. Check 127.0.0.1 instead, without depending on other replicas.'
+  if (task.cannotResolveReplicas)
+    return 'The log shows a failed lookup of the service’s own tasks, but Swarm publishes a task’s address only after it is healthy. Start the server without waiting for other replicas, or disable the health check.'
+  if (lacksFirewallRules(error)) return 'Restart Docker on that node.'
+  if (MISSING_SUBPATH.test(error)) return 'Docker does not create a subpath. Create it in the volume.'
   if (hasLeftoverInterface(error))
     return 'On that node, run “ip link show type vxlan”, and delete the vx- interface with “ip link delete NAME”. Or reboot the node. Restarting Docker does not help.'
   if (error === PROBABLY_UNHEALTHY)

@@ -261,8 +261,10 @@ export function runDeploySteps(
         (result) => result.state === 'failed' && result.exitCode,
       )?.exitCode
       const unapplied = order.changed.flatMap(({ name }) => (results.has(name) ? [] : name))
+      const failures = [...results.values()].filter((result) => result.state !== 'converged')
       return {
         state,
+        hasNodeFault: failures.length > 0 && failures.every((result) => result.hasNodeFault),
         ...(exitCode !== undefined && { exitCode }),
         detail:
           state === 'converged'
@@ -288,7 +290,7 @@ const waitForExitStep = ({ id, name }: LiveService): Step => ({
   },
 })
 
-type ServiceResults = Map<string, Pick<PollStatus, 'state' | 'detail' | 'exitCode'>>
+type ServiceResults = Map<string, Pick<PollStatus, 'state' | 'detail' | 'exitCode' | 'hasNodeFault'>>
 
 /** Each phase starts after every step of the previous phase has finished. */
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
