@@ -11,7 +11,9 @@ import { endpointAt, startSshServer } from '../../../testing/docker/sshServerFix
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/connection/testConnection.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
+import * as processes from '../platform/processes.ts'
 
+const PASSPHRASE = 'open sesame'
 let home = ''
 const cleanUp: Array<() => unknown> = []
 beforeEach(() => {
@@ -25,7 +27,7 @@ afterEach(async () => {
 
 const write = (name: string, text: string): void => writeFileSync(join(home, '.ssh', name), text)
 const parseKey = (pair: { readonly private: string }) => {
-  const key = ssh2.utils.parseKey(pair.private)
+  const key = ssh2.utils.parseKey(pair.private, PASSPHRASE)
   if (key instanceof Error) throw key
   return key
 }
@@ -35,8 +37,8 @@ async function startAgent(
   pairs: ReadonlyArray<{ readonly private: string }>,
   beforeListing = (): void => {},
 ): Promise<string> {
-  const keys = pairs.map(parseKey)
   const server = net.createServer((socket) => {
+    const keys = pairs.map(parseKey)
     const agent = new ssh2.AgentProtocol(false)
     agent.on('identities', (request) => {
       beforeListing()
@@ -61,6 +63,7 @@ async function getOfferedKeys(
   accepted: { readonly public: string },
   agent: string,
   onStep?: Attempt['onStep'],
+  platform = process.platform,
 ): Promise<readonly string[]> {
   const seen: string[] = []
   const server = await startSshServer({
@@ -78,7 +81,7 @@ async function getOfferedKeys(
     homeDir: home,
     dataDir: home,
     env: { SSH_AUTH_SOCK: agent },
-    platform: process.platform,
+    platform,
     log: () => {},
     startDemo: () => Promise.reject(new Error('no demo')),
   }
@@ -130,4 +133,25 @@ it('offers only the configured keys, once each, with IdentitiesOnly', async () =
   const agent = await startAgent([...rest, held])
   expect(await getOfferedKeys(mine, agent)).toEqual([publicOf(held.public), publicOf(mine.public)])
   expect(await getOfferedKeys(held, agent)).toEqual([publicOf(held.public)])
+})
+
+it('loads a locked key from the Keychain, but only on macOS and only once', async () => {
+  const locked = keyPair('ed25519', PASSPHRASE)
+  write('id_ed25519', locked.private)
+  write('id_ed25519.pub', locked.public)
+  const held: (typeof locked)[] = []
+  const agent = await startAgent(held)
+  const { runProcess } = processes
+  vi.spyOn(processes, 'runProcess').mockImplementation(async (command, options) => {
+    if (JSON.stringify(command) !== '["/usr/bin/ssh-add","--apple-load-keychain"]')
+      return runProcess(command, options)
+    held.push(locked)
+    return { code: 0, stdout: '', stderr: '', stopped: false }
+  })
+  const logIn = (platform: NodeJS.Platform) => getOfferedKeys(locked, agent, undefined, platform)
+
+  await expect(logIn('linux')).rejects.toMatchObject({ code: 'ssh.passphraseNeeded' })
+  expect(await logIn('darwin')).toEqual([publicOf(locked.public)])
+  await logIn('darwin')
+  expect(held).toHaveLength(1)
 })

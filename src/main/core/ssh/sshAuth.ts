@@ -4,9 +4,10 @@ import type { AnyAuthMethod, AuthenticationType, ParsedKey, Prompt } from 'ssh2'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { SshHop } from '../../../shared/model/connection.ts'
 import { expandPath } from '../platform/paths.ts'
-import { AgentKey, findAgent, matchAgentKeys, type FoundAgent, type NoAgent } from './authAgent.ts'
+import { AgentKey, matchAgentKeys, type FoundAgent, type NoAgent } from './authAgent.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 import type { PromptUser, TransportDeps, AuthPrompt } from '../dockerEndpoints/transportDeps.ts'
+import { findLoginAgent } from './loginAgent.ts'
 import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
@@ -82,7 +83,7 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
   const { auth, user: username } = hop
   switch (auth.kind) {
     case 'agent': {
-      const found = await findAgent(context.settings.identityAgent, context.deps, context.agentWait)
+      const found = await findLoginAgent(context)
       if (found.agent === null)
         throw new AppError('ssh.agentMissing', `No SSH agent is available: ${found.reason}.`)
       if (found.keys.length === 0) throw new AppError('ssh.agentMissing', 'The SSH agent has no usable keys.')
@@ -105,7 +106,7 @@ export async function prepareLogin(hop: SshHop, context: LoginContext): Promise<
       } catch (error) {
         if (!(error instanceof AppError)) throw error
         // Like ssh, accept a public key file if the agent holds the private key.
-        const found = await findAgent(context.settings.identityAgent, context.deps, context.agentWait)
+        const found = await findLoginAgent(singleKeyContext)
         const { agentKeys } = await matchAgentKeys([path], found)
         if (agentKeys.length > 0)
           return createLogin(hop, singleKeyContext, toAgentCredentials(username, found, agentKeys))
@@ -146,7 +147,7 @@ async function prepareAutoLogin(hop: SshHop, context: LoginContext): Promise<Log
   const { settings, deps } = context
   const credentials: SshCredential[] = []
   const problems: KeyProblem[] = []
-  const found = await findAgent(settings.identityAgent, deps, context.agentWait)
+  const found = await findLoginAgent(context)
   const { agentKeys, others } = await matchAgentKeys(settings.identityFiles, found)
   const configuredFiles = getCustomIdentityFiles(settings, deps.homeDir)
   const offerAgent = (keys: readonly ParsedKey[]): void => {

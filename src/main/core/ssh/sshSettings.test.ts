@@ -66,3 +66,15 @@ it('lists unsupported options', () => {
     'GSSAPIAuthentication',
   ])
 })
+
+it.each([
+  ['win32', 'C:\\Users\\José García\\keys'],
+  ['linux', '/c/Users/José García/keys'],
+] as const)('reads a path in the style of Git Bash on %s', (platform, path) => {
+  const options = parseOptions(
+    'userknownhostsfile /c/Users/José García/keys\nidentityfile /c/Users/José García/keys',
+  )
+  expect(
+    toSshSettings(options, { host: 'prod', port: 22, user: 'ops' }, { homeDir: '/home/me', env }, platform),
+  ).toMatchObject({ knownHostsFiles: [path], identityFiles: [path] })
+})

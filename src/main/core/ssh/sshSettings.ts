@@ -1,5 +1,5 @@
 // Resolves a host's effective SSH settings with `ssh -G`: address, keys, agent, jump hosts and known_hosts files.
-import { isAbsolute, join } from 'node:path'
+import { isAbsolute, join, win32 } from 'node:path'
 import { expandPath } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
 import { bareHost } from '../dockerEndpoints/endpoint.ts'
@@ -144,6 +144,7 @@ export function toSshSettings(
   options: SshOptions,
   hop: HopTarget,
   deps: Pick<SshSettingsDeps, 'homeDir' | 'env'>,
+  platform = process.platform,
 ): SshSettings {
   const getValues = (name: string): string[] =>
     (options.get(name) ?? []).filter((value) => value !== '' && value.toLowerCase() !== 'none')
@@ -171,6 +172,9 @@ export function toSshSettings(
       .replace(/^"(.*)"$/, '$1')
       .replace(/\$\{(\w+)\}/g, (_, name: string) => deps.env[name] ?? '')
     const path = expandPath(expand(substituted), deps.homeDir)
+    // Git for Windows' ssh prints C:\Users as /c/Users.
+    if (platform === 'win32' && /^\/[a-z]\//i.test(path))
+      return win32.normalize(`${path.charAt(1).toUpperCase()}:${path.slice(2)}`)
     if (!isAbsolute(path)) return join(deps.homeDir, '.ssh', path)
     // Make `~` mean `homeDir`. ssh has already expanded it to the OS account's home directory, ignoring HOME.
     const home = accountHome()
