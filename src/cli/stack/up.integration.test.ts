@@ -131,3 +131,21 @@ test('pins a service to the node with its data, and keeps that pin', async () =>
   expect((await project.run('up')).out).toContain('node.hostname')
   expect(await project.plan()).toMatchObject({ ok: true, changes: false })
 })
+
+test('names the mounted and built scripts that have Windows line endings', async () => {
+  const script = '#!/bin/sh\r\n'
+  const project = create({
+    'compose.yaml': 'services: { web: { build: app, volumes: ["./init.sh:/init.sh:ro"] } }\r\n',
+    'init.sh': script,
+    'unused.sh': script,
+    'app/Dockerfile': 'FROM scratch\r\n',
+    'app/.dockerignore': 'ignored.sh\r\n',
+    'app/ignored.sh': script,
+    'app/start.sh': script,
+  })
+  const findMessage = async () =>
+    (await project.plan()).plan?.findings.find(({ code }) => code === 'plan.lineEndings')?.message
+  expect(await findMessage()).toMatch(/^init.sh and app\/start.sh have/)
+  project.write({ 'init.sh': '#!/bin/sh\n', 'app/start.sh': '#!/bin/sh\n' })
+  expect(await findMessage()).toBeUndefined()
+})

@@ -21,6 +21,7 @@ import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
 import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
+import { checkWindowsPaths } from './checkWindowsPaths.ts'
 
 export const CHECKS: readonly Check[] = [
   checkStoppedStack,
@@ -35,6 +36,7 @@ export const CHECKS: readonly Check[] = [
   checkShareLocation,
   checkUnfinishedRelocation,
   checkStaleMount,
+  checkWindowsPaths,
   checkImage,
   checkRoutes,
   checkTraefikVersion,

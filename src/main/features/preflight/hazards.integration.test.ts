@@ -99,6 +99,16 @@ const hazards: readonly Hazard[] = [
     error: { code: 'engine.conflict', message: /Port 22 is the SSH port of demo-node1/ },
   },
   {
+    name: 'a Windows path',
+    stack: 'windows',
+    service: { image: 'nginx:1.27' },
+    harmful: { volumes: ['C:\\site:/html:ro'] },
+    changes: [
+      { field: 'mounts', to: [{ type: 'bind', source: 'C:\\site', target: '/html', readOnly: true }] },
+    ],
+    error: { code: 'engine.conflict', message: /mounts the Windows path/ },
+  },
+  {
     name: 'two replicas on one database folder',
     stack: 'replicas',
     service: postgres,

@@ -22,6 +22,7 @@ import {
   withFile,
   type BuildContext,
 } from '../../images/index.ts'
+import { isCrlfScript } from '../files/crlfScripts.ts'
 
 export interface ContextOrigin {
   readonly source: StackSource
@@ -126,20 +127,33 @@ const notFoundError = (subject: string): AppError =>
     hint: 'Check the path under “build”, and deploy the project from its folder or repository.',
   })
 
+export interface BuildDigest {
+  readonly hash: string
+  /** Found while hashing, so that the context is read only once. */
+  readonly crlfScripts: readonly string[]
+}
+
 /**
  * Leaves out what differs between checkouts of the same files: times, the group's write permission, and `.git`.
  */
 export async function hashBuild(
-  { target, args }: ResolvedBuild,
+  { target, args, context: folder }: ResolvedBuild,
   { context, dockerfile }: BuildInput,
   signal: AbortSignal,
-): Promise<string> {
+): Promise<BuildDigest> {
+  const crlfScripts: string[] = []
   const hash = createHash('sha256').update(stableStringify([dockerfile, target ?? '', args]))
   for (const { path, mode, content } of context.entries.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
     signal.throwIfAborted()
     if (/(^|\/)\.git(\/|$)/.test(path)) continue
     hash.update(JSON.stringify([path, mode & 0o755, content]))
-    if (content.kind === 'file') for await (const chunk of content.read()) hash.update(chunk)
+    if (content.kind !== 'file') continue
+    let isFirstChunk = true
+    for await (const chunk of content.read()) {
+      if (isFirstChunk && isCrlfScript(path, chunk)) crlfScripts.push(posix.join(folder, path))
+      isFirstChunk = false
+      hash.update(chunk)
+    }
   }
-  return hash.digest('hex').slice(0, 12)
+  return { hash: hash.digest('hex').slice(0, 12), crlfScripts }
 }

@@ -104,7 +104,7 @@ async function buildImage(
     }
     const text = await readDockerfile(input.context, input.dockerfile)
     await buildDockerfile(engine, text, options, tools.buildLogins, log, signal)
-    if ((await hashBuild(settings, await read(settings), signal)) !== hash)
+    if ((await hashBuild(settings, await read(settings), signal)).hash !== hash)
       throw new AppError('build.failed', 'Its files changed after the plan was made.', {
         hint: 'Try again. If a program keeps writing to the build context, add those files to .dockerignore.',
       })

@@ -14,13 +14,12 @@ import { keyOf, mapIn, textIn, valueOf } from '../../../../shared/yaml/yamlNodes
 import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { imageName } from '../../images/index.ts'
-import { hashBuild, withContexts, type ContextOrigin } from './buildContexts.ts'
+import { hashBuild, withContexts, type BuildDigest, type ContextOrigin } from './buildContexts.ts'
 
 /** One image, which all services with the same inputs share. */
-export interface ImageBuild {
+export interface ImageBuild extends BuildDigest {
   /** `NAME:HASH` */
   readonly image: string
-  readonly hash: string
   /** The services' keys. */
   readonly services: readonly string[]
   readonly settings: ResolvedBuild
@@ -38,7 +37,7 @@ interface NamingOptions {
 
 const MAX_CACHED_COMMITS = 200
 /** A commit never changes, so repeated plans need not clone it again. */
-const hashesByCommit = new Map<string, readonly string[]>()
+const hashesByCommit = new Map<string, readonly BuildDigest[]>()
 
 /** Files whose images already have a name are returned unchanged, so an edit or a rollback builds nothing. */
 export async function nameBuilds(
@@ -66,10 +65,10 @@ export async function nameBuilds(
   const registry = record.choices[REGISTRY_CHOICE]?.text?.trim().replace(/\/$/, '') ?? ''
   const builds = new Map<string, ImageBuild>()
   for (const [index, [service, build]] of settings.entries()) {
-    const hash = hashes[index] ?? ''
+    const { hash = '', crlfScripts = [] } = hashes[index] ?? {}
     const image = `${imageName(buildRepositoryOf(stack), registry)}:${hash}`
     const services = [...(builds.get(hash)?.services ?? []), service]
-    builds.set(hash, { image, hash, services, settings: build, origin })
+    builds.set(hash, { image, hash, crlfScripts, services, settings: build, origin })
   }
   const all = [...builds.values()]
   const findImage = (service: string) => all.find(({ services }) => services.includes(service))?.image
@@ -83,13 +82,13 @@ async function hashBuilds(
   builds: ReadonlyArray<readonly [service: string, settings: ResolvedBuild]>,
   origin: ContextOrigin,
   signal: AbortSignal,
-): Promise<readonly string[]> {
+): Promise<readonly BuildDigest[]> {
   const { url, path, commit } = (origin.kind === 'git' && origin.source.git) || {}
   const key = stableStringify([url, path, commit, builds])
   const hashes =
     hashesByCommit.get(key) ??
     (await withContexts(origin, signal, async (read) => {
-      const bySettings = new Map<string, string>()
+      const bySettings = new Map<string, BuildDigest>()
       for (const [service, build] of builds) {
         if (bySettings.has(stableStringify(build))) continue
         const input = await read(build).catch((error: unknown) => {
@@ -97,7 +96,7 @@ async function hashBuilds(
         })
         bySettings.set(stableStringify(build), await hashBuild(build, input, signal))
       }
-      return builds.map(([, build]) => bySettings.get(stableStringify(build)) ?? '')
+      return builds.flatMap(([, build]) => bySettings.get(stableStringify(build)) ?? [])
     }))
   if (commit !== undefined) hashesByCommit.set(key, hashes)
   for (const old of [...hashesByCommit.keys()].slice(0, -MAX_CACHED_COMMITS)) hashesByCommit.delete(old)

@@ -12,6 +12,7 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.imageUnresolved': ['image'],
   'plan.databaseMount': ['volumes', 'image'],
   'plan.anonymousVolume': ['volumes', 'image'],
+  'plan.windowsPath': ['volumes'],
   'plan.bindMount': ['volumes'],
   'plan.hostPathMissing': ['volumes'],
   'plan.hostPathOnSomeNodes': ['volumes'],

@@ -18,6 +18,7 @@ import { stableStringify } from '../../../../shared/util/json.ts'
 import { createDeployPlan, type PlanOptions } from './createDeployPlan.ts'
 import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
 import { findBindMounts } from './planChecks.ts'
+import { describeCrlfScripts, isCrlfScript } from '../files/crlfScripts.ts'
 import { checkReplacement } from './replacement.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import {
@@ -71,6 +72,12 @@ export async function planSource(
       ...findHistoryProblems(source, planning),
       ...unpinned.problems.filter(({ severity }) => severity === 'warning').map(toFinding),
       ...listProjectNotes(source),
+      ...describeCrlfScripts([
+        ...edited.files.flatMap(({ path, text, encoding }) =>
+          isCrlfScript(path, Buffer.from(text, encoding)) ? path : [],
+        ),
+        ...named.builds.flatMap(({ crlfScripts }) => crlfScripts),
+      ]),
     ],
   })
 
