@@ -47,6 +47,11 @@ describe('a build', () => {
     expect(fingerprint(folder)).not.toBe(before)
   })
 
+  it('has the same ID on every system', () => {
+    write('docs/.DS_Store', 'x')
+    expect(fingerprint(folder)).toMatch(/^bc1dc5684365/)
+  })
+
   it('is needed if the manual changed', () => {
     const before = fingerprint(folder)
     write('docs/api.md', 'two')

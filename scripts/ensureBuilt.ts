@@ -2,8 +2,10 @@
 // because the caller's stdout may be piped to another program.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { relativePosixPath } from '../src/main/core/platform/paths.ts'
+import { isFileManagerFile } from '../src/shared/text/fileManagerFiles.ts'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
 import { run } from './processes.ts'
@@ -107,8 +109,11 @@ export function fingerprint(folder: string): string {
 
 const filesIn = (folder: string, subfolder: string): string[] =>
   readdirSync(join(folder, subfolder), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && !/\.(test\.tsx?|lab\.ts)$/.test(entry.name))
-    .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
+    .filter(
+      (entry) =>
+        entry.isFile() && !isFileManagerFile(entry.name) && !/\.(test\.tsx?|lab\.ts)$/.test(entry.name),
+    )
+    .map((entry) => relativePosixPath(folder, join(entry.parentPath, entry.name)))
     .sort()
 
 /** Holds a lock during `work`, because concurrent builds would delete each other's output. Removes stale locks. */

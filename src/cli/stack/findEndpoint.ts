@@ -28,6 +28,10 @@ export async function findEndpoint(
     context === 'default'
       ? await readDockerHost({ homeDir, env: { ...env, DOCKER_HOST: host || DEFAULT_HOST } })
       : (await readDockerContexts({ homeDir, env })).find(({ name }) => name === context)?.endpoint
+  if (!endpoint && context === 'default' && /^ssh:\/\/[^@]+$/.test(host ?? ''))
+    throw new AppError('input.invalid', 'The SSH address needs a valid user name and host.', {
+      hint: 'Use ssh://USER@HOST, or set User in your SSH config.',
+    })
   if (!endpoint)
     throw new AppError(
       'input.invalid',

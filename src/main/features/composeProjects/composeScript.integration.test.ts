@@ -216,6 +216,16 @@ describe('uploading a project', () => {
     expect(onHost('stat -c %a run.sh key conf')).toBe('755\n600\n700')
   })
 
+  it('updates permissions with the stat of macOS', async () => {
+    const bsdStat =
+      '#!/bin/sh\n[ "$1" = -f ] || exit 1\nf=${2%"%Lp %N"}; shift 2; /usr/bin/stat -c "$f%a %n" "$@"'
+    writeFileSync(join(home, 'stat'), bsdStat, { mode: 0o755 })
+    const onMac = (script: string) => `PATH=${home}:$PATH\n${script}`
+    await send({ 'run.sh': '#!/bin/sh' }, [], onMac)
+    await send({}, [createFileEntry('run.sh', Buffer.from('#!/bin/sh'), 0o755)], onMac)
+    expect(onHost('stat -c %a run.sh')).toBe('755')
+  })
+
   it('never writes outside the folder through a symlink', async () => {
     const outside = join(home, 'outside')
     mkdirSync(outside)

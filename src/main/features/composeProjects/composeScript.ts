@@ -169,8 +169,10 @@ path_exists() { [ -e "$1" ] || [ -L "$1" ]; }
 fingerprint() {
   with_paths sh -c '
     find "$@" -prune -type f -exec cksum {} +
-    find "$@" -prune ! -type d ! -type l -exec stat -c "file %a %n" {} +
-    find "$@" -prune -type d -exec stat -c "folder %a %n" {} +
+    # macOS has BSD stat.
+    if stat -c %a . >/dev/null; then flag=-c format="%a %n"; else flag=-f format="%Lp %N"; fi
+    find "$@" -prune ! -type d ! -type l -exec stat $flag "file $format" {} +
+    find "$@" -prune -type d -exec stat $flag "folder $format" {} +
     for f; do [ ! -L "$f" ] || printf "%s %s\\n" "$( (echo link; readlink "$f") | cksum)" "$f"; done
   ' sh 2>/dev/null || true
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { cleanTypedPath } from '../../text/localPath.ts'
 import { endpoint } from '../connection.ts'
 
 /** Actions and rules refer to a destination by name, so the name cannot be changed. */
@@ -15,10 +16,9 @@ export const backupLocation = z.discriminatedUnion('kind', [
   /** A folder on the computer that runs Swarmdeck, which can be a mounted disk or share. */
   z.object({
     kind: z.literal('folder'),
-    path: required('the path of a folder').regex(
-      /^(?:~(?:[/\\]|$)|\/|[A-Za-z]:[/\\]|\\\\)/,
-      'Enter an absolute path, such as /mnt/backups.',
-    ),
+    path: required('the path of a folder')
+      .overwrite(cleanTypedPath)
+      .regex(/^(?:~(?:[/\\]|$)|\/|[A-Za-z]:[/\\]|\\\\)/, 'Enter an absolute path, such as /mnt/backups.'),
   }),
   z.object({
     kind: z.literal('ssh'),

@@ -24,7 +24,12 @@ export async function runCommand(command: string, { cluster, state, text, url }:
   ).catch((cause: unknown) => {
     throw new AppError('alert.undelivered', 'The shell for the command could not be started.', { cause })
   })
-  const output = (stdout.trim() || stderr.trim()).slice(0, MAX_RESPONSE_LENGTH)
+  const printed = (stdout.trim() || stderr.trim()).slice(0, MAX_RESPONSE_LENGTH)
+  // Swarmdeck leaves the code page alone, because it also decides how cmd.exe reads a batch file.
+  const isGarbled = process.platform === 'win32' && printed.includes('\uFFFD')
+  const output = isGarbled
+    ? `${printed} (To show all characters, start the script with “chcp 65001 >nul”.)`
+    : printed
   if (code === 0 && !stopped) return output === '' ? 'The command succeeded.' : output
   const outcome = stopped ? 'did not finish within 30 s' : `exited with code ${code ?? 'unknown'}`
   throw new AppError('alert.undelivered', `The command ${outcome}${output === '' ? '.' : `: ${output}`}`)
