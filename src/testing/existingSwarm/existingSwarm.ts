@@ -30,6 +30,13 @@ const MOUNT_FUSE = `for type in glusterfs juicefs mergerfs; do
   LD_LIBRARY_PATH=/opt /opt/bindfs -o subtype=$type,fsname=$type /srv/$type /mnt/$type
 done`
 
+/** Rejects TLS, answers Docker's version check, and sends every other body at one byte in five seconds. */
+const STALLED_REPLY = String.raw`read -t 1 method path rest
+case $method in GET|HEAD) while read line && [ "$line" != "$(printf '\r')" ]; do :; done ;; esac
+printf 'HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Type: application/vnd.oci.image.manifest.v1+json\r\n'
+case $path in /v2/?*) printf 'Content-Length: 9999\r\n\r\n' ;; *) printf '\r\n'; exit ;; esac
+while printf ' '; do sleep 5; done`
+
 export class ExistingSwarm {
   readonly #lab: FreshLab
 
@@ -56,6 +63,16 @@ export class ExistingSwarm {
 
   async onEachNode(script: string): Promise<void> {
     await Promise.all(NODES.map((node) => this.shell(node, script)))
+  }
+
+  /** Starts a registry on node1 whose downloads never finish, and returns an image in it. */
+  async startStalledRegistry(): Promise<string> {
+    await this.shell(
+      'node1',
+      `docker run -d --network host -e "REPLY_SCRIPT=$1" ${WEB_1} sh -c 'echo "$REPLY_SCRIPT" >/reply; exec busybox nc -ll -p 5999 -e sh /reply'`,
+      STALLED_REPLY,
+    )
+    return '127.0.0.1:5999/stalled:1'
   }
 
   async powerOn(node: string): Promise<void> {
@@ -88,7 +105,7 @@ export class ExistingSwarm {
       docker network create -d overlay --attachable edge
       echo secret | docker secret create session -
       echo 'node={{.Node.ID}}' | docker config create --template-driver golang agent -
-      docker node update --label-add main=true node1
+      docker node update --label-add main=true --label-add gateway=true node1
       docker node update --label-add apps=true node3
       docker node update --label-add disk=true node4`,
     )

@@ -47,6 +47,17 @@ const service = (script: string, deploy: object = {}, settings: object = {}) => 
   ...settings,
 })
 
+const checked = (fault: string, startPeriod = '0s') => ({
+  healthcheck: {
+    test: `[ ! -e /faults/${fault} ]`,
+    interval: '5s',
+    timeout: '20s',
+    retries: 2,
+    start_period: startPeriod,
+  },
+  volumes: [FAULTS],
+})
+
 const STATUS_PAGE = `#!/bin/sh
 case $$HTTP_HOST in
   staff*) echo Status: 401 Unauthorized ;;
@@ -140,14 +151,7 @@ const stacks = {
         volumes: ['dump:/dump'],
         deploy: { ...onMain, ...every('10m') },
       },
-      app: service(
-        SERVE,
-        {},
-        {
-          healthcheck: { test: '[ ! -e /faults/app ]', interval: '5s', timeout: '20s', retries: 2 },
-          volumes: [FAULTS],
-        },
-      ),
+      app: service(SERVE, {}, checked('app')),
       api: service(
         writeAndServe('/data'),
         {
@@ -190,6 +194,23 @@ const stacks = {
   blog: {
     services: {
       web: service(SERVE, every('10m'), { ...hostPort(8083), volumes: ['/etc/localtime:/etc/localtime:ro'] }),
+    },
+  },
+  office: {
+    services: {
+      search: service(SERVE, onMain, checked('search', '240s')),
+      index: service(SERVE, onMain, checked('index', '60s')),
+      backend: service(SERVE, { ...onMain, ...untilSuccess }, checked('backend')),
+      mailer: service(
+        `[ -e /faults/quit ] && exit; ${SERVE}`,
+        { ...onMain, ...every('60s') },
+        checked('mailer'),
+      ),
+      // It shares the health check of a server, and never passes it.
+      migrate: service('sleep 35', { ...onMain, ...untilSuccess }, { healthcheck: { test: 'exit 1' } }),
+      gateway: service(SERVE, { mode: 'global', ...place('node.labels.gateway==true') }, hostPort(8084)),
+      editor: service(SERVE, onMain),
+      invoices: service('sleep 20; exit 1', { ...onMain, replicas: 0, ...cron }),
     },
   },
   vault: {

@@ -224,7 +224,27 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
     const addFault = (name: string) => swarm.onEachNode(`touch ${FAULTS_FOLDER}/${name}`)
     const exitWithZero = (name: string) =>
       swarm.onEachNode(`docker ps -qf name=${name} | xargs -r docker kill -s TERM`)
+    const createFailingJob = (options: string) =>
+      swarm.docker(
+        `service create -d --mode replicated-job --constraint node.labels.main==true ${options} ${WEB_1} sh -c 'sleep 2; exit 1'`,
+      )
+    const stalledImage = await swarm.startStalledRegistry()
     const outages = {
+      // These never become healthy again, and each attempt has a long start period.
+      office_search: () => addFault('search'),
+      office_index: () => addFault('index'),
+      office_editor: () => update(`--no-resolve-image --image ${stalledImage} office_editor`),
+      // Only a health check shows that these are servers.
+      office_backend: () => exitWithZero('office_backend'),
+      office_mailer: () => addFault('quit').then(() => exitWithZero('office_mailer')),
+      office_gateway: () => swarm.docker('node update --label-rm gateway node1'),
+      failed_job: () => createFailingJob('--name failed_job --restart-condition none'),
+      retrying_job: () => createFailingJob('--name retrying_job --restart-condition on-failure'),
+      // A cron job fails on every run.
+      office_invoices: async () => {
+        for (let run = 0; run < 4; run++)
+          await update('--force --replicas 1 office_invoices').then(() => delay(60_000))
+      },
       // The old task never stops, and keeps its port.
       media_stream: () => addFault('stream').then(() => update('--force media_stream')),
       // The new task never starts.
@@ -245,13 +265,10 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
     const subjects = [...services, 'node3', 'node4', 'vault_archive', 'vault_broker', 'vault_films']
     await quietly(
       async (signals) => {
-        for (const start of Object.values(outages)) await start()
-        // A lost node shortens the delays of service alerts, so these come first. The slow stop takes longer.
-        await waitForMessages(
-          signals,
-          'firing',
-          services.filter((name) => name !== 'media_stream'),
-        )
+        // A lost node shortens the delays of service alerts, so these come first.
+        await inParallel(...Object.values(outages), () => waitForMessages(signals, 'firing', services))
+        for (const sent of signals)
+          expect.soft(sent.map(formatSignal).join('\n')).toMatch(/office_editor.*still pulling/)
 
         // A drained manager is off.
         await lab.lab('kill', 'node3')
