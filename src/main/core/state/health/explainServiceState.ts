@@ -16,6 +16,7 @@ import type { Downtime } from './downtime.ts'
 import {
   formatExitCode,
   describeTaskFailure,
+  isNodeFault,
   isUnhealthy,
   lacksAddress,
   mayLackCredentials,
@@ -47,7 +48,7 @@ export function explainServiceState(
     case 'paused':
       return describePause(
         service,
-        cause ?? describeEarlyExit(service, tasks) ?? describeBlamedMount(service, tasks, nodes),
+        cause ?? describeEarlyExit(service, tasks) ?? describeBlamedNode(service, tasks, nodes),
       )
     case 'updating':
     case 'rollingBack':
@@ -93,11 +94,11 @@ const describeEarlyExit = (service: Service, tasks: readonly Task[]): Reason | n
     ? { plain: EARLY_EXIT.cause, engine: null, remedy: EARLY_EXIT.remedy }
     : null
 
-/** The replica may have recovered on another node, but the first node still cannot mount the share. */
-function describeBlamedMount(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
+/** The replica may have recovered on another node, but the first node still cannot start its tasks. */
+function describeBlamedNode(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
   const task = findBlamedTask(service.update.message, tasks)
   const outcome = parseMountFailure(task?.error ?? '')?.outcome
-  return task && (outcome === 'denied' || outcome === 'no-such-export')
+  return task && (outcome === 'denied' || outcome === 'no-such-export' || isNodeFault(task.error))
     ? describeFailure(task, service, tasks, nodes)
     : null
 }

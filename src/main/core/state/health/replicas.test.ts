@@ -259,6 +259,25 @@ describe('a service that Swarm does not restart after exit code 0', () => {
   })
 })
 
+it('a paused update names the faulty node after the replica has recovered on another', () => {
+  const error =
+    'starting container failed: iptables failed: iptables -t nat -A DOCKER: No chain/target/match by that name.'
+  const tasks = [task('running', 5, 5, { nodeId: 'node2' }), task('failed', 0, 2, { error })]
+  expect(evaluate(update('paused'), tasks, 60).reason).toMatchObject({
+    plain: expect.stringContaining('node1'),
+    taskError: error,
+  })
+})
+
+it('a cron job has not failed if a later run succeeded, even if its update is paused', () => {
+  const cron = {
+    ...update('paused'),
+    restart: 'none',
+    labels: { 'swarm.cronjob.schedule': '@daily' },
+  } as const
+  expect(evaluate(cron, [task('complete', -60), task('failed', -120)], 60).reason).not.toHaveProperty('final')
+})
+
 it('a paused update is over once every new task has run for ten minutes', () => {
   const tasks = [task('running', 5), task('failed', 0, 2)]
   expect([60, 700].map((at) => evaluate(update('paused'), tasks, at).health)).toEqual(['paused', 'running'])
