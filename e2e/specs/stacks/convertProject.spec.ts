@@ -38,7 +38,10 @@ test(
     await screen.button('Convert to a stack…').click()
     await screen.button('Review and deploy').click(longTimeout)
     await expect(screen.region('Before you deploy')).toContainText('will be taken down first', longTimeout)
-    await expect.soft(screen.region('Before you deploy').getByRole('listitem')).toHaveCount(1)
+    // The lab's kernel may lack IPVS.
+    await expect
+      .soft(screen.region('Before you deploy').getByRole('listitem').filter({ hasNotText: 'ip_vs' }))
+      .toHaveText([/taken down/])
     await screen.button('Convert blog').click()
     await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
     expect(await clicks()).toBe(4)
