@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -30,10 +30,13 @@ const unexpected = (): never => {
   throw new Error('the test did not expect this')
 }
 
+let homeDir: string
 let storage: MemoryStorage
 let destinations: Destinations
 const openHost = vi.fn<OpenHost>(() => fakeHost({}))
 beforeEach(() => {
+  homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-home-'))
+  onTestFinished(() => rmSync(homeDir, { recursive: true }))
   storage = new MemoryStorage()
   vi.spyOn(s3, 'createS3Storage').mockReturnValue(storage)
   vi.spyOn(ssh, 'createSshStorage').mockReturnValue(storage)
@@ -43,7 +46,7 @@ beforeEach(() => {
     destinationStore: createDestinationStore(database),
     secrets: new Secrets(database, safe, () => {}),
     openHost,
-    homeDir: '',
+    homeDir,
     fetch: unexpected,
   })
 })
@@ -142,4 +145,14 @@ test('does not use the empty mount point of a disk', async () => {
   await destinations.open('nas', signal)
   rmSync(join(path, MARKER_FILE))
   await expect(destinations.open('nas', signal)).rejects.toThrow('may not be mounted')
+})
+
+test('creates a new folder in the home folder, but not below a possible mount point', async () => {
+  mkdirSync(join(homeDir, 'nas'))
+  await expect(save({ place: { kind: 'folder', path: '~/nas/backups' } }, true)).rejects.toThrow(
+    'does not exist',
+  )
+  await expect(save({ place: { kind: 'folder', path: '~/backups' } }, true)).resolves.toMatchObject({
+    name: 'nas',
+  })
 })

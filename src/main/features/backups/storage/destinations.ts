@@ -1,5 +1,7 @@
 // Manages named backup destinations. Each destination is tested before it is saved.
 import { randomUUID } from 'node:crypto'
+import { mkdir } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { AppError, assertNever } from '../../../../shared/errors.ts'
 import {
@@ -140,6 +142,8 @@ export class Destinations {
     const encrypted = passphrase !== null || previous?.encrypted === true
     const requested = draft.incremental ?? previous?.incremental
     if (requested === true) checkIncremental(place, encrypted)
+    if (isNew && place.kind === 'folder' && draft.requireBackups !== true)
+      await this.#createInHome(place.path)
     const { hasIncremental } = await this.#testAccess(
       place,
       credentials,
@@ -160,6 +164,13 @@ export class Destinations {
     if (passphrase !== null) await secrets.save(owners.destinationPassphrase(draft.name), 0, passphrase)
     await this.#disconnect(draft.name)
     return saved
+  }
+
+  /** Creates a folder such as ~/backups. Elsewhere, a missing folder may mean that its disk is not mounted. */
+  async #createInHome(path: string): Promise<void> {
+    const folder = expandPath(path, this.#deps.homeDir)
+    // The access test reports any failure.
+    if (dirname(folder) === this.#deps.homeDir) await mkdir(folder, { mode: 0o700 }).catch(() => {})
   }
 
   /** Saves the destination's current error. Pass null to clear it. */

@@ -45,7 +45,7 @@ export async function createVolumeWithFiles(
   try {
     const entries = files.map(({ path, text, encoding }) => {
       const bytes = Buffer.from(text, encoding)
-      return { ...createFileEntry(path, bytes, modeForContent(bytes)), owner }
+      return { ...createFileEntry(path, bytes, modeForContent(bytes)), owner, mtime: new Date() }
     })
     const archive = Readable.from(createTarStream(entries))
     await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
