@@ -1,4 +1,5 @@
 // Skips the tests that cannot run on this computer, and records the reason for the summary of `npm test`.
+import { findProgram } from '../../main/core/platform/processes.ts'
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -29,6 +30,11 @@ export const platformTags = [
     name: 'linux',
     description: 'Needs /proc or GNU tools, as the scripts that run on nodes do.',
     ...needs('Linux', isLinux),
+  },
+  {
+    name: 'git',
+    description: 'Needs Git, which Wine lacks.',
+    ...needs('Git', findProgram('git', { env: process.env }) !== null),
   },
   { name: 'root', description: 'Needs root on Linux.', ...needs('root on Linux', isLinux && isRoot) },
   {

@@ -1,4 +1,5 @@
 // Clones with real Git, configured as the Git for Windows installer configures it.
+// @module-tag git
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -5,6 +5,7 @@ import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { withObjectIds } from '../../../main/core/compose/convert/secretsAndConfigs.ts'
 import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { type Json, stackRequests } from '../../../main/core/compose/buildDeployRequests.ts'
+import { relativePosixPath } from '../../../main/core/platform/paths.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { corpusPath } from './goldens.ts'
 import { corpusEnv, corpusFolder, sortRequests, sortUnstableLists } from './recordCliRequests.ts'
@@ -14,7 +15,7 @@ import type { RecordedRequest } from './recordingEngine.ts'
 export function corpusSource(folder: string, name: string): StackSource {
   const paths = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .map((entry) => `${entry.parentPath}/${entry.name}`.slice(corpusPath(folder).length).replace(/^\/+/, ''))
+    .map((entry) => relativePosixPath(corpusPath(folder), `${entry.parentPath}/${entry.name}`))
     .filter((path) => path === `${name}.yml` || path.includes('/') || !path.endsWith('.yml'))
   return textSource(
     Object.fromEntries([...paths].map((path) => [path, readFileSync(corpusPath(folder, path), 'utf8')])),

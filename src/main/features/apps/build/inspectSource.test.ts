@@ -19,42 +19,46 @@ function folderWith(files: Readonly<Record<string, string>>): string {
 const inspect = (url: string, path: string) =>
   inspectSource({ url, ref: '', path }, {}, { env: process.env }, new AbortController().signal)
 
-it('the build context includes the whole workspace only if the Dockerfile needs it', async () => {
-  const url = folderWith({
-    'package.json': '{"workspaces":["apps/*","!apps/old"]}',
-    'package-lock.json': '{}',
-    '.dockerignore': 'docs',
-    'docs/a.md': '',
-    'apps/site/package.json': '{"name":"site"}',
-    'apps/site/index.js': '',
-    'apps/site/.dockerignore': '*.key',
-    'apps/site/private.key': '',
-    'apps/old/package.json': '{}',
-    'apps/old/index.js': '',
-  })
-  const { plan, context } = await inspect(url, 'apps/site')
-  expect(plan).toMatchObject({ type: 'nodejs', inWorkspace: true })
-  expect(plan.dockerfile).toContain('npm ci -w apps/site --include-workspace-root')
-  const contextPaths = async (dockerfile: string) =>
-    (await prepareBuildContext(context, dockerfile)).entries
-      .filter(({ content }) => content.kind === 'file')
-      .map(({ path }) => path)
-  expect(await contextPaths(plan.dockerfile)).toEqual([
-    '.dockerignore',
-    'apps/old/index.js',
-    'apps/old/package.json',
-    'apps/site/.dockerignore',
-    'apps/site/index.js',
-    'apps/site/package.json',
-    'package-lock.json',
-    'package.json',
-    'Dockerfile',
-  ])
-  expect(await contextPaths('FROM node\nCOPY . .\n')).toEqual([
-    '.dockerignore',
-    'index.js',
-    'package.json',
-    'Dockerfile',
-  ])
-  expect((await inspect(url, 'apps/old')).context.appPath).toBeUndefined()
-})
+it(
+  'the build context includes the whole workspace only if the Dockerfile needs it',
+  { tags: 'git' },
+  async () => {
+    const url = folderWith({
+      'package.json': '{"workspaces":["apps/*","!apps/old"]}',
+      'package-lock.json': '{}',
+      '.dockerignore': 'docs',
+      'docs/a.md': '',
+      'apps/site/package.json': '{"name":"site"}',
+      'apps/site/index.js': '',
+      'apps/site/.dockerignore': '*.key',
+      'apps/site/private.key': '',
+      'apps/old/package.json': '{}',
+      'apps/old/index.js': '',
+    })
+    const { plan, context } = await inspect(url, 'apps/site')
+    expect(plan).toMatchObject({ type: 'nodejs', inWorkspace: true })
+    expect(plan.dockerfile).toContain('npm ci -w apps/site --include-workspace-root')
+    const contextPaths = async (dockerfile: string) =>
+      (await prepareBuildContext(context, dockerfile)).entries
+        .filter(({ content }) => content.kind === 'file')
+        .map(({ path }) => path)
+    expect(await contextPaths(plan.dockerfile)).toEqual([
+      '.dockerignore',
+      'apps/old/index.js',
+      'apps/old/package.json',
+      'apps/site/.dockerignore',
+      'apps/site/index.js',
+      'apps/site/package.json',
+      'package-lock.json',
+      'package.json',
+      'Dockerfile',
+    ])
+    expect(await contextPaths('FROM node\nCOPY . .\n')).toEqual([
+      '.dockerignore',
+      'index.js',
+      'package.json',
+      'Dockerfile',
+    ])
+    expect((await inspect(url, 'apps/old')).context.appPath).toBeUndefined()
+  },
+)

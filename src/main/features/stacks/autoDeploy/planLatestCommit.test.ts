@@ -26,7 +26,7 @@ const folder = (): string => {
 const file = (image: string, page: string): string =>
   `services:\n  web:\n    image: ${image}\n    configs: [page]\n\n\nconfigs:\n  page:\n${page}    file: ./page.txt\n`
 
-it('a renamed config keeps its name until its content changes', async () => {
+it('a renamed config keeps its name until its content changes', { tags: 'git' }, async () => {
   const repository = folder()
   const commit = (files: Readonly<Record<string, string>>): string => {
     for (const [path, text] of Object.entries(files)) writeFileSync(join(repository, path), text)

@@ -1,8 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, describe, expect, it } from 'vitest'
-import { openDatabase } from '../../../core/store/database.ts'
+import { describe, expect, it } from 'vitest'
+import { openMemoryDatabase } from '../../../core/store/database.ts'
 import { PendingPlans, type PendingPlan } from '../plan/pendingPlans.ts'
 import { revisionTable, type RevisionDocument } from './revisionTable.ts'
 import { withoutSecrets } from './stripSecretsFromFiles.ts'
@@ -64,15 +61,6 @@ describe('plans', () => {
 })
 
 describe('revisions', () => {
-  const folders: string[] = []
-  afterEach(() => {
-    for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true })
-  })
-  const database = () => {
-    const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revisions-'))
-    folders.push(folder)
-    return openDatabase(folder)
-  }
   const document: RevisionDocument = {
     source: {
       files: [{ path: 'a.yml', text: 'x', encoding: 'utf8' }],
@@ -92,7 +80,7 @@ describe('revisions', () => {
   const newRevision = { stack: 'shop', who: 'ada', via: 'rest', document } as const
 
   it('are numbered per stack and swarm, and listed newest first with their outcome', () => {
-    const table = revisionTable(database())
+    const table = revisionTable(openMemoryDatabase())
     const first = table.add('w1', newRevision)
     const second = table.add('w1', newRevision)
     expect(table.add('w2', newRevision).number).toBe(1)
@@ -114,7 +102,7 @@ describe('revisions', () => {
   })
 
   it('are limited to 50 per stack, without reusing numbers', () => {
-    const table = revisionTable(database())
+    const table = revisionTable(openMemoryDatabase())
     for (let index = 0; index < 52; index += 1) table.add('w1', newRevision)
     const numbers = table.list('w1', 'shop').map(({ revision }) => revision.number)
     expect(numbers).toHaveLength(50)
@@ -122,7 +110,7 @@ describe('revisions', () => {
   })
 
   it('become detached only after the deploying process has exited', () => {
-    const db = database()
+    const db = openMemoryDatabase()
     const { id } = revisionTable(db).add('w1', newRevision)
     expect(revisionTable(db).get(id)?.revision).toMatchObject({ outcome: 'detached' })
 
@@ -137,7 +125,7 @@ describe('revisions', () => {
   })
 
   it('become detached if an older release left them running without recording its process', () => {
-    const db = database()
+    const db = openMemoryDatabase()
     const { id } = revisionTable(db).add('w1', newRevision)
     db.exec(`UPDATE stack_revisions SET document = json_remove(document, '$.program')`)
     expect(revisionTable(db, () => true).get(id)?.revision.outcome).toBe('detached')
