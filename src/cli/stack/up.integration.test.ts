@@ -149,3 +149,12 @@ test('names the mounted and built scripts that have Windows line endings', async
   project.write({ 'init.sh': '#!/bin/sh\n', 'app/start.sh': '#!/bin/sh\n' })
   expect(await findMessage()).toBeUndefined()
 })
+
+test('keeps a mounted file that the Dockerfile does not copy', async () => {
+  const project = create({
+    'compose.yaml': 'services: { web: { build: ., volumes: ["./page.txt:/www/page.txt:ro"] } }',
+    Dockerfile: 'FROM scratch',
+    'page.txt': 'text',
+  })
+  expect((await project.plan()).plan?.items.map(({ kind }) => kind)).toContain('config')
+})

@@ -10,7 +10,7 @@ import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { expandPath, isInsideFolder, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { findReferencedFiles } from './referencedFiles.ts'
+import { findDockerfiles, findReferencedFiles } from './referencedFiles.ts'
 
 const composeNames = [
   'compose.yaml',
@@ -117,7 +117,8 @@ export async function readReferencedFiles(
     const directory = joinRelative(compose.includes(next) ? (compose[0] ?? '') : next, '..')
     const { files, compose: includedFiles, mounts } = findReferencedFiles(text)
     for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
-    for (const each of mounts) await reader.readOptional(joinRelative(directory, each), 'mount')
+    for (const each of [...mounts, ...findDockerfiles(text, mounts)])
+      await reader.readOptional(joinRelative(directory, each), 'mount')
     for (const each of includedFiles) {
       const includedPath = joinRelative(directory, each)
       if (yamlExtension.test(includedPath)) {

@@ -1,8 +1,9 @@
 // Finds the files that a Compose file references, so that an import can include them.
+import { posix } from 'node:path'
 import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
-import { isRecord } from '../../../../shared/util/json.ts'
+import { getPath, isRecord, textOf } from '../../../../shared/util/json.ts'
 
 export interface ReferencedFiles {
   /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */
@@ -50,6 +51,23 @@ export function findReferencedFiles(text: string): ReferencedFiles {
     }
   }
   return { files: [...files], compose: [...compose], mounts: [...mounts] }
+}
+
+/**
+ * Returns the Dockerfiles that show whether an image contains the mounted files. Omits a Dockerfile in a mounted
+ * folder, because a folder that is too large to read would then seem to have only that file.
+ */
+export function findDockerfiles(text: string, mounts: readonly string[]): string[] {
+  const isMounted = (path: string) => mounts.some((mount) => !posix.relative(mount, path).startsWith('..'))
+  return (mounts.length === 0 ? [] : values(parseComposeRoot(text)['services'])).flatMap((service) => {
+    const build = getPath(service, 'build')
+    if (!build || !getPath(service, 'volumes')) return []
+    const path = posix.join(
+      textOf(isRecord(build) ? build['context'] : build),
+      textOf(getPath(build, 'dockerfile')) || 'Dockerfile',
+    )
+    return isMounted(path) || /^[/~]|[$:\0]/.test(path) ? [] : path
+  })
 }
 
 /** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */

@@ -74,6 +74,7 @@ describe('importing a folder', () => {
     expect(paths(source)).toEqual([
       '.env',
       'a.conf',
+      'app/Dockerfile',
       'common/base.env',
       'common/base.yml',
       'conf/nested/x.conf',

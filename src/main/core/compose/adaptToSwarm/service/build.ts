@@ -10,7 +10,7 @@ import {
   valueOf,
   type PlainValue,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { toProjectPath } from '../referencedFiles.ts'
+import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'
 import {
   definitionsOf,
   dropEverywhere,
@@ -76,6 +76,24 @@ export function recordBuild(context: RuleContext): void {
 export function buildContextOf(context: RuleContext): string | undefined {
   const build = context.stack.builds.get(context.service ?? '')
   return build && toProjectPath(context, expandPath(context, build.context))
+}
+
+/** Returns false only if the Dockerfile is known, and copies nothing from this path in the build context. */
+export function mayCopyIntoImage(context: RuleContext, path: string): boolean {
+  const build = context.stack.builds.get(context.service ?? '')
+  const dockerfile =
+    build &&
+    (build.inline ?? readReferencedFile(context, expandPath(context, `${build.context}/${build.dockerfile}`)))
+  if (!dockerfile || /--mount=(?!\S*type=(?:cache|secret|ssh|tmpfs))|onbuild/i.test(dockerfile)) return true
+  const instructions =
+    dockerfile.replaceAll(/\\[ \t]*\r?\n/g, ' ').match(/^[ \t]*(?:COPY|ADD)\s(?!.*--from=).*/gim) ?? []
+  return (
+    instructions
+      .flatMap((line) => line.match(/[^\s",[\]]+/g)?.slice(1, -1) ?? [])
+      // Only the text before a wildcard or variable is compared.
+      .map((source) => source.replaceAll(/^\.?\/|^\.$|\/\.?$|[*?$].*/g, ''))
+      .some((source) => path.startsWith(source) || source.startsWith(path))
+  )
 }
 
 export function adaptBuild(context: RuleContext): void {

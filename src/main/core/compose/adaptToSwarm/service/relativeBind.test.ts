@@ -137,3 +137,18 @@ describe('a mount that was written on Windows', () => {
     expect(adaptMount('build: .', mount).uses.volumes).toEqual([expected])
   })
 })
+
+it.each([
+  ['COPY . .', true],
+  ['copy --chown=app ./src/ /app', true],
+  ['ADD ["src/a.js", "/app/"]', true],
+  ['COPY a \\\r\n  s* /app/', true],
+  ['RUN --mount=target=. make', true],
+  ['RUN install-extensions', false],
+  ['COPY package*.json .', false],
+  ['COPY --from=tools . .', false],
+  ['# COPY . .', false],
+])('removes a mount of the source code only if the image has it: %j', (instruction, isRemoved) => {
+  const files = { 'web/Dockerfile': `FROM php\n${instruction}\n`, 'web/src/a.js': 'a' }
+  expect(adaptMount('build: web', './web/src:/app', files).told?.way === 'out').toBe(isRemoved)
+})

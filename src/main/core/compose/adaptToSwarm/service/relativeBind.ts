@@ -22,7 +22,7 @@ import {
   plainScalar,
   dropKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { buildContextOf } from './build.ts'
+import { buildContextOf, mayCopyIntoImage } from './build.ts'
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
@@ -155,7 +155,7 @@ function chooseDefaultWay(context: RuleContext, bind: RelativeBind): string {
   const canUseConfigs = canStoreInSwarm(context, bind.files)
   if (bind.localPath !== null)
     return canUseConfigs && bind.isOneFile && !isCode(bind) && isOnlyRead(bind) ? 'configs' : 'bind'
-  if (isCode(bind)) return 'out'
+  if (isCode(bind) && mayCopyIntoImage(context, bind.inBuild ?? '')) return 'out'
   const previous = mounted.get(bind.path)?.way
   if (previous) return previous
   // No node has a project's file, so a read-only copy is better than none.
