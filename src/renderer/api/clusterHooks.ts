@@ -6,6 +6,7 @@ import type { SwarmNode } from '../../shared/model/swarm/node.ts'
 import type { Service } from '../../shared/model/swarm/service.ts'
 import type { Task } from '../../shared/model/swarm/task.ts'
 import { memoize } from '../../shared/util/memoize.ts'
+import { getCapabilities } from '../../shared/swarm/capabilities.ts'
 import { useApi } from './ApiProvider.tsx'
 import type { ClusterSnapshot, ClusterStore } from './clusterStore.ts'
 import type { ConnectionList } from './liveApi.ts'
@@ -134,3 +135,7 @@ export function useClusterSnapshots(): readonly ClusterSnapshot[] {
 
 const sameItems = <T>(a: readonly T[], b: readonly T[]): boolean =>
   a.length === b.length && a.every((each, index) => Object.is(each, b[index]))
+
+/** False for Docker Desktop and similar tools. See `Capabilities`. */
+export const useHasServers = (): boolean =>
+  useClusterSelect(({ connection, nodes }) => getCapabilities(connection, nodes).hasServers)

@@ -38,6 +38,8 @@ export interface ClusterPage {
   readonly keywords?: string
   /** The palette lists the page as an action, and omits it on a read-only connection. */
   readonly isForm?: true
+  /** The palette omits the page for Docker Desktop and similar tools. */
+  readonly needsServers?: true
   /** Tokens that are limited to certain stacks may open the page. */
   readonly allowsStackScope?: true
 }
@@ -142,6 +144,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'nodes/network-test',
     title: 'Network test',
+    needsServers: true,
     manual: 'clusters#network-test',
     keywords: 'overlay connectivity ping packets open blocked ports firewall mtu',
   },
@@ -242,6 +245,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'cluster/recovery',
     title: 'Recovery',
+    needsServers: true,
     manual: 'recovery',
     keywords: 'recover lost quorum force new cluster start docker disaster',
   },

@@ -67,7 +67,7 @@ const addressFlags = (request: Addresses): readonly string[] => [
 export const initSwarm = describeAction(
   z.object({
     kind: z.literal('swarm.init'),
-    advertiseAddr: swarmAddress,
+    advertiseAddr: swarmAddress.optional(),
     listenAddr: swarmAddress.default(defaultListen),
     dataPathAddr: swarmAddress.optional(),
     dataPathPort: z
@@ -87,7 +87,7 @@ export const initSwarm = describeAction(
     role: 'admin',
     verb: () => 'Create',
     labels: ({ advertiseAddr }) =>
-      describeSwarmAction('Creating a swarm', `create a swarm at ${advertiseAddr}`),
+      describeSwarmAction('Creating a swarm', `create a swarm${advertiseAddr ? ` at ${advertiseAddr}` : ''}`),
     commands: (action) => [
       shellLine([
         'docker',

@@ -29,7 +29,7 @@ export function publishedPortUrl(
     mode === 'ingress',
   )
   if (found === undefined) return null
-  const { node, address, isReachable } = found
+  const { node, isReachable } = found
   const scheme = [published, target].some((each) => each === 443 || each === 8443) ? 'https' : 'http'
-  return { url: `${scheme}://${toUrlHost(address)}:${published}`, node: node.hostname, isReachable }
+  return { url: `${scheme}://${toUrlHost(found)}:${published}`, node: node.hostname, isReachable }
 }

@@ -14,7 +14,9 @@ interface NodeAddress<T> {
 const isPublic = (address: string): boolean =>
   isAddress(address) && !isNonPublicAddress(address) && !isLoopbackOrUnspecified(address)
 
-export const toUrlHost = (address: string): string => (address.includes(':') ? `[${address}]` : address)
+/** Only a port that a VM forwards uses `localhost`. On a Linux node, that name would reach the mesh over IPv6 and hang. */
+export const toUrlHost = ({ node, address }: NodeAddress<AddressedNode>): string =>
+  node.access?.address === '127.0.0.1' ? 'localhost' : address.includes(':') ? `[${address}]` : address
 
 /**
  * Returns the first eligible node that this computer can reach, or else the first with any address.

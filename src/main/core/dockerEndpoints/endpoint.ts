@@ -1,6 +1,7 @@
 // Formats and parses endpoint addresses.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
+import { findDesktopTool } from '../../../shared/swarm/capabilities.ts'
 
 export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 
@@ -11,7 +12,7 @@ export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 export function addressOf(endpoint: Endpoint): string {
   switch (endpoint.kind) {
     case 'local':
-      return `local ${endpoint.socket}`
+      return findDesktopTool(endpoint) ?? `local ${endpoint.socket}`
     case 'tls':
       return `tls ${hostAndPort(endpoint.host, endpoint.port)}`
     case 'demo':

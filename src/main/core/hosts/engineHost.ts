@@ -7,6 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { findDesktopTool } from '../../../shared/swarm/capabilities.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
@@ -33,6 +34,7 @@ export class EngineHost implements Host {
   readonly forgetSudoRefusal: () => void
   readonly #shell: Shell | AppError
   readonly #engine: CachedEngine
+  readonly #tool: string | null
   readonly #env: TransportDeps['env']
   /** True if the engine runs directly on this computer. Null until the engine has responded. */
   #isEngineNative: boolean | null
@@ -45,6 +47,7 @@ export class EngineHost implements Host {
     rejectedPasswords: RejectedPasswords,
   ) {
     this.address = hostAddress(endpoint)
+    this.#tool = findDesktopTool(endpoint)
     this.#env = deps.env
     this.#isEngineNative = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
     this.#engine = new CachedEngine((signal) =>
@@ -66,13 +69,18 @@ export class EngineHost implements Host {
   }
 
   async shell(signal: AbortSignal): Promise<Shell> {
-    const shell = await this.clientShell(signal)
-    if (await this.#runsEngine(signal)) return shell
+    const shell = this.#tool === null ? await this.clientShell(signal) : null
+    if (shell !== null && (await this.#runsEngine(signal))) return shell
     throw new AppError(
       'host.noShell',
-      `Docker at ${this.address} runs in a virtual machine or on another host.`,
+      this.#tool === null
+        ? `Docker at ${this.address} runs in a virtual machine or on another host.`
+        : `${this.#tool} runs the Engine in a virtual machine, where Swarmdeck has no shell.`,
       {
-        hint: 'This action needs a shell on a Linux node, which Docker Desktop does not provide. For another VM or host, connect over SSH.',
+        hint:
+          this.#tool === null
+            ? 'This needs a shell on the node, which Docker Desktop does not provide. For another VM or host, connect over SSH.'
+            : 'This is available only on a Linux server.',
       },
     )
   }

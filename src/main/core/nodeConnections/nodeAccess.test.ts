@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
+import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { resolveNodeAccess } from './nodeAccess.ts'
 
@@ -23,3 +24,20 @@ test.each([
   const alias = endpoint.parse({ kind: 'ssh', host: 'prod', user: 'admin', auth: { kind: 'auto' } })
   expect(await resolveNodeAccess(alias, localDeps(home))).toEqual(expected)
 })
+
+test.each([
+  ['linux', 'server1', 'http://10.0.0.11:8080'],
+  ['linux', 'docker-desktop', 'http://localhost:8080'],
+  ['darwin', 'any-vm', 'http://localhost:8080'],
+] as const)(
+  'links to a port behind the default socket on %s, with the node %s',
+  async (platform, hostname, url) => {
+    const local = { kind: 'local', socket: '/var/run/docker.sock' } as const
+    const access =
+      (await resolveNodeAccess(local, { ...localDeps(tmpdir()), platform }, hostname)) ?? undefined
+    const node = { id: 'n1', hostname, state: 'ready', address: '10.0.0.11', access } as const
+    expect(
+      publishedPortUrl({ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }, [node])?.url,
+    ).toBe(url)
+  },
+)

@@ -3,17 +3,24 @@ import { lookup } from 'node:dns/promises'
 import { isLive, type Endpoint } from '../../../shared/model/connection.ts'
 import type { NodeAccess } from '../../../shared/model/swarm/node.ts'
 import { isAddress, isInRange } from '../../../shared/network/addresses.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import { bareHost } from '../dockerEndpoints/endpoint.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'
 import type { LinkedClusters } from './nodeConnectionManager.ts'
 import type { NodeConnections } from './nodeConnections.ts'
 
-export async function resolveNodeAccess(endpoint: Endpoint, deps: TransportDeps): Promise<NodeAccess | null> {
+export async function resolveNodeAccess(
+  endpoint: Endpoint,
+  deps: TransportDeps,
+  hostname = '',
+): Promise<NodeAccess | null> {
   if (endpoint.kind === 'demo') return null
-  // On macOS and Windows, Docker runs in a VM and forwards published ports to this computer.
+  // Docker's VM forwards published ports to this computer. On macOS and Windows, there is always a VM.
   if (endpoint.kind === 'local')
-    return deps.platform === 'linux' ? null : { address: '127.0.0.1', isDirect: true }
+    return deps.platform === 'linux' && getCapabilities({ endpoint }, [{ hostname }]).hasServers
+      ? null
+      : { address: '127.0.0.1', isDirect: true }
   const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, deps) : []
   const host = bareHost((route.at(-1) ?? endpoint).host)
   const isDirect = route.length <= 1 && route.every(({ proxyCommand }) => proxyCommand === null)
@@ -37,11 +44,11 @@ export function watchNodeAccess(
     for await (const nodes of nodeConnections.watch(id, signal)) {
       const accessOf = new Map<string, NodeAccess>()
       await Promise.allSettled(
-        nodes.map(async ({ nodeId, way, own }) => {
+        nodes.map(async ({ nodeId, hostname, way, own }) => {
           const endpoint = way === 'connection' ? clusters.route(id).endpoint : way === 'own' ? own : null
           if (endpoint === null) return
           const key = JSON.stringify(endpoint)
-          if (!cache.has(key)) cache.set(key, await resolveNodeAccess(endpoint, deps))
+          if (!cache.has(key)) cache.set(key, await resolveNodeAccess(endpoint, deps, hostname))
           const access = cache.get(key)
           if (access) accessOf.set(nodeId, access)
         }),

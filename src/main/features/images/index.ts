@@ -40,6 +40,8 @@ export {
   describeDistribution,
   distributeOverSsh,
   imageName,
+  isDesktopVm,
+  pinWithoutPush,
   pushToRegistry,
   setImageLabel,
   type DistributionResult,

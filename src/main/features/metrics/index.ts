@@ -1,5 +1,6 @@
 // Live and historical metrics of nodes and services.
 import { isLive } from '../../../shared/model/connection.ts'
+import { isNodeDisconnected } from '../../../shared/swarm/capabilities.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Activity } from '../activity/index.ts'
 import type { Core } from '../../core/core.ts'
@@ -69,7 +70,12 @@ export function createMetricsFeature(
     },
     tools: ({ id }: ActionTools['connection']) => ({
       nodeMetrics: () => metrics.latest(id)?.nodes ?? [],
-      unreachableNodes: () => new Set(metrics.latest(id)?.missing.map(({ nodeId }) => nodeId)),
+      unreachableNodes: () =>
+        new Set(
+          metrics
+            .latest(id)
+            ?.missing.flatMap(({ nodeId, error }) => (isNodeDisconnected(error) ? nodeId : [])),
+        ),
     }),
     handlers: { metrics: metricsHandlers(metrics) },
     background: (lease: Lease) => recordInBackground({ metrics, history, candidates, lease, log: deps.log }),

@@ -10,6 +10,7 @@ import { formatListener, readRelayedPorts } from '../../../shared/network/portRe
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { getPath, textOf, type Json } from '../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
 import { findNodesWithoutMesh, meshCause, meshRemedy } from '../../core/state/health/routingMesh.ts'
@@ -109,13 +110,9 @@ export const checkUnpinnedPorts = forEachService(({ name, before, after }, { sta
   )
 })
 
-/** The hostnames that Docker Desktop and its alternatives give their virtual machines. */
-const DESKTOP_VM = /^(?:docker-desktop|orbstack|colima(?:-.+)?|lima-(?:docker|rancher-desktop))$/
-
 export const checkRelayInVm = forEachService(({ name, after }, { state }) => {
   const ports = readRelayedPorts(after['Labels']).map(formatListener)
-  if (ports.length === 0 || ![...state.nodes.values()].some(({ hostname }) => DESKTOP_VM.test(hostname)))
-    return null
+  if (ports.length === 0 || ![...state.nodes.values()].some(isDesktopNode)) return null
   return warning(
     'plan.relayInVm',
     name,

@@ -1,5 +1,6 @@
 // A relative bind mount in a stack file becomes a path of the computer that deploys it, such as C:\shop\html.
 import { hostPathOf } from '../../../shared/storage/classifyMount.ts'
+import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
 import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
 import { findEligibleNodes, mountsOf, replicaCount } from '../services/index.ts'
 import { forEachService, warning } from './check.ts'
@@ -13,7 +14,7 @@ export const checkWindowsPaths = forEachService(({ name, after }, { nodes }) => 
   // Docker Desktop translates the paths of its computer.
   if (
     eligible.length === 0 ||
-    eligible.some((node) => node.os !== 'linux' || node.hostname === 'docker-desktop')
+    eligible.some((node) => node.os !== 'linux' || isDesktopNode(node))
   )
     return null
   const message = `${name} mounts the Windows path ${path}, so it cannot start on Linux nodes.`

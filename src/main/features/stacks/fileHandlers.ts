@@ -7,6 +7,7 @@ import { readStackFolder, readComposeFiles } from './files/readStackFolder.ts'
 import { withVisibleVariables } from './revisions/viewerSource.ts'
 import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
 import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { withoutBuildNames } from './build/nameBuilds.ts'
 import { mergeStackFiles } from './files/mergeStackFiles.ts'
@@ -23,18 +24,14 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
       const [last] = stacks.revisions.list(info?.swarmId ?? '', stack)
       const stored = last && project === undefined ? readProjectRecord(last.document.source)?.choices : {}
-      const { endpoint, demo } = clusters.connection(connectionId)
+      const isUsersComputer = source.origin !== undefined || caller.via === 'desktop'
       const options = {
         stack,
         project,
         env: redactEnv(withVisibleVariables(source, stacks, caller).env, source.env),
         shares: stacks.shares.list(),
-        // A browser host also uses a local socket, but its computer is a server.
-        isLocal:
-          endpoint.kind === 'local' &&
-          !demo &&
-          nodes.size === 1 &&
-          (source.origin !== undefined || caller.via === 'desktop'),
+        isLocal: getCapabilities(clusters.connection(connectionId), [...nodes.values()], isUsersComputer)
+          .isLocal,
       }
       // A profile that is named now replaces the stored choice to exclude it.
       const named = Object.fromEntries(

@@ -51,6 +51,7 @@ const request = (method: string, path: string, body?: unknown) =>
 
 describe('a valid request', () => {
   it.each([
+    ['init', {}, { kind: 'swarm.init', listenAddr: '0.0.0.0:2377', autolock: false, availability: 'active' }],
     [
       'init',
       { advertiseAddr: '10.0.0.11', dataPathPort: 4790 },
@@ -118,7 +119,7 @@ describe('a valid request', () => {
 
 describe('an invalid request', () => {
   it.each([
-    ['POST', 'init', {}, 'advertiseAddr'],
+    ['POST', 'init', { advertiseAddr: '' }, 'advertiseAddr'],
     ['POST', 'init', { advertiseAddr: '10.0.0.11/24' }, 'advertiseAddr'],
     ['POST', 'init', { advertiseAddr: '10.0.0.11', dataPathPort: 80 }, 'dataPathPort'],
     ['POST', 'join', { joinToken }, 'remoteAddrs'],

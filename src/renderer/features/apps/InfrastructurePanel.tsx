@@ -14,7 +14,7 @@ import {
 } from '../../../shared/apps/swarmRegistry.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useCluster } from '../../api/clusterHooks.ts'
+import { useCluster, useHasServers } from '../../api/clusterHooks.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -181,20 +181,23 @@ function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   const blocked = useDisabledReason()
   const choices = useNodeChoices('any')
   const registryService = findRegistryStore(services)
+  const hasServers = useHasServers()
   if (registryService === undefined)
     return (
-      <Item
-        status="idle"
-        name="The swarm has no registry"
-        detail="Images are copied to the nodes over SSH, but only while Swarmdeck is running"
-        action={
-          <DisabledReason reason={blocked}>
-            <Button size="xs" variant="default" onClick={() => openRegistryDialog(connection.id, choices)}>
-              Set up registry…
-            </Button>
-          </DisabledReason>
-        }
-      />
+      hasServers && (
+        <Item
+          status="idle"
+          name="The swarm has no registry"
+          detail="Images are copied to the nodes over SSH, but only while Swarmdeck is running"
+          action={
+            <DisabledReason reason={blocked}>
+              <Button size="xs" variant="default" onClick={() => openRegistryDialog(connection.id, choices)}>
+                Set up registry…
+              </Button>
+            </DisabledReason>
+          }
+        />
+      )
     )
   const task = tasksByService.get(registryService.id)?.find(({ phase }) => phase === 'running')
   const node = nodes.find(({ id }) => id === task?.nodeId)

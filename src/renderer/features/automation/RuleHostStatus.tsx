@@ -12,10 +12,12 @@ import classes from './Automation.module.css'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 export function RuleHostStatus({ rules }: { readonly rules: readonly AutomationState[] }) {
   const client = useClient()
   const otherProcess = useBackgroundJobOwner()
+  const hasServers = useHasServers()
   const canAttach = useCanAttachHost()
   const { data } = useQuery(backgroundQuery(client))
   const host = useClusterHost()
@@ -34,7 +36,7 @@ export function RuleHostStatus({ rules }: { readonly rules: readonly AutomationS
     )
   if (data === undefined) return null
   const { alwaysOn } = data
-  const link = canAttach && (
+  const link = canAttach && hasServers && (
     <Link to={address.settings}>{alwaysOn === null ? 'Set up an always-on host' : 'Always-on host'}</Link>
   )
   return (

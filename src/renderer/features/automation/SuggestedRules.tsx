@@ -5,7 +5,7 @@ import { IconArrowsDiagonal, IconDeviceFloppy, IconTag, IconTrash } from '@table
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
-import { useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterStore, useConnectionId, useHasServers } from '../../api/clusterHooks.ts'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
@@ -60,10 +60,12 @@ export function SuggestedRules() {
       </InitialTriggerContext>
     ))
   }
+  const hasServers = useHasServers()
   const scale = () => openNewRule({ cluster: store.get(), initial: SCALE_BY_LOAD })
   return (
     <div className={classes.proposals}>
       {hasFullAccess &&
+        hasServers &&
         renderSuggestion(
           <IconTrash size={15} stroke={1.6} aria-hidden />,
           'Free space…',

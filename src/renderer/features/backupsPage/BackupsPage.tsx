@@ -4,7 +4,7 @@ import { IconArchive } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { useClusterSelect, useConnectionId, useOperations } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useConnectionId, useOperations, useHasServers } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useOpenLink } from '../../ui/navigation/useOpenLink.ts'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
@@ -145,6 +145,7 @@ export function BackupsPage() {
     [blocked, backUpRows],
   )
   const isLoading = reading === null || (!reading.ended && reading.data.length === 0)
+  const hasServers = useHasServers()
   const [isAdvancedOpen, setAdvancedOpen] = useState(false)
   const showDestinations = () =>
     openDestinations(connectionId, () => {
@@ -245,7 +246,7 @@ export function BackupsPage() {
         {isAdvancedOpen && (
           <div className={classes.sections}>
             <ClusterDefinitionList definitions={definitions} />
-            <RaftBackupPanel connectionId={connectionId} />
+            {hasServers && <RaftBackupPanel connectionId={connectionId} />}
           </div>
         )}
       </details>

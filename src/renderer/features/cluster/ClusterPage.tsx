@@ -7,7 +7,7 @@ import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm/swarm.ts'
 import { address } from '../../api/pageUrls.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useHasServers } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -40,6 +40,7 @@ export function ClusterPage() {
     shallowEqual,
   )
   const { id } = connection
+  const hasServers = useHasServers()
   const navigate = useNavigate()
   const { details, error, retry } = useSwarmDetails(id)
   const swarmId = details?.swarmId ?? info?.swarmId ?? null
@@ -89,9 +90,9 @@ export function ClusterPage() {
       )}
       <div className={classes.columns}>
         <div className={classes.column}>
-          <SwarmPortsPanel />
+          {hasServers && <SwarmPortsPanel />}
           <ExposurePanel />
-          <ManagersPanel />
+          {hasServers && <ManagersPanel />}
           <SiteChecksPanel />
         </div>
         <div className={classes.column}>

@@ -65,6 +65,8 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
       640,
     )
   const list = projects.data ?? []
+  // Compose is optional here, and never runs on Windows, so its absence should not be the first thing a user sees.
+  if (connection.endpoint.kind === 'local' && compose.data === undefined && list.length === 0) return null
   return (
     <Panel
       title="Compose projects"

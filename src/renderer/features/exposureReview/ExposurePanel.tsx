@@ -16,6 +16,7 @@ import failure from '../nodes/NodeFailure.module.css'
 import { FailureImpactItem } from '../nodes/FailureImpactItem.tsx'
 import { FindingList } from './FindingList.tsx'
 import { useExposure, type ExposureState } from './useExposure.ts'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 const MAX_ROWS = 6
 
@@ -26,21 +27,24 @@ export function ExposurePanel() {
   const exposure = useExposure()
   const { review, change } = exposure
   const blocked = useRoleBlock()
+  const hasServers = useHasServers()
   return (
     <Panel
       title="Exposure"
       count={review.data?.findings.filter(isListed).length || undefined}
       action={
-        <DisabledReason reason={blocked}>
-          <Button
-            size="xs"
-            variant="default"
-            loading={change.isPending && change.variables.verb === 'check'}
-            onClick={() => change.mutate({ verb: 'check' })}
-          >
-            Check nodes
-          </Button>
-        </DisabledReason>
+        hasServers && (
+          <DisabledReason reason={blocked}>
+            <Button
+              size="xs"
+              variant="default"
+              loading={change.isPending && change.variables.verb === 'check'}
+              onClick={() => change.mutate({ verb: 'check' })}
+            >
+              Check nodes
+            </Button>
+          </DisabledReason>
+        )
       }
       flush
     >
@@ -66,7 +70,8 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
   const [showsDismissed, { toggle: toggleDismissed }] = useDisclosure(false)
   const open = data.findings.filter(isListed)
   const dismissed = data.findings.filter((each) => each.dismissed)
-  const unchecked = [...Map.groupBy(data.unchecked, ({ reason }) => reason)]
+  const hasServers = useHasServers()
+  const unchecked = [...Map.groupBy(hasServers ? data.unchecked : [], ({ reason }) => reason)]
   const limit = showsAll ? undefined : MAX_ROWS
   return (
     <>
@@ -78,7 +83,7 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
             <FailureImpactItem
               tone="ok"
               title="No open findings."
-              detail="All services and nodes were checked."
+              detail={`All services ${hasServers ? 'and nodes ' : ''}were checked.`}
               remedies={[]}
             />
           )}
@@ -96,7 +101,7 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
         ))}
       </ul>
       <Group className={failure.rest ?? ''} gap="xs">
-        <span className={typography.faint}>
+        <span className={typography.faint} hidden={!hasServers}>
           Last node check:{' '}
           {data.checkedAt === null ? 'not yet' : <RelativeTime at={data.checkedAt} suffix="ago" />}
         </span>

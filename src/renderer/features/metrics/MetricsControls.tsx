@@ -4,6 +4,7 @@ import { SegmentedControl } from '@mantine/core'
 import { useSearchParams } from 'react-router'
 import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
 import classes from './MetricsPane.module.css'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 const rangeLabels: Readonly<Record<MetricsRange, string>> = {
   '15m': '15 min',
@@ -27,7 +28,8 @@ export function useMetricsLines(
   kind: MetricsSubject['kind'],
 ): readonly [MetricsLines, (lines: string) => void] {
   const [search, setSearch] = useSearch()
-  const lines = search.get('lines') ?? (kind === 'node' ? 'sum' : 'each')
+  const hasServers = useHasServers()
+  const lines = search.get('lines') ?? (kind === 'node' && hasServers ? 'sum' : 'each')
   const isByNode = lines === 'node' && kind === 'service'
   return [isByNode ? 'node' : lines === 'sum' ? 'sum' : 'each', (next) => setSearch('lines', next)]
 }

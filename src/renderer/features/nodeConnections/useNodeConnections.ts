@@ -3,6 +3,7 @@ import { useCallback, useMemo } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
+import { isNodeDisconnected } from '../../../shared/swarm/capabilities.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
@@ -36,6 +37,6 @@ export function useNodeConnections(connectionId: string): NodeConnections {
 export function useUnconnectedNodes(): readonly SwarmNode[] {
   const { missing } = useMetrics()
   return useClusterSelect((state) => state.nodes).filter(
-    ({ id, state }) => state === 'ready' && missing.has(id),
+    ({ id, state }) => state === 'ready' && isNodeDisconnected(missing.get(id)),
   )
 }

@@ -3,6 +3,7 @@ import { useDisclosure } from '@mantine/hooks'
 import { lazy, Suspense } from 'react'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 const JoinTokensDialog = lazy(async () => ({
   default: (await import('./addNode/JoinTokensDialog.tsx')).JoinTokensDialog,
@@ -10,9 +11,11 @@ const JoinTokensDialog = lazy(async () => ({
 
 export function JoinTokensButton() {
   const [isOpen, { open, close }] = useDisclosure(false)
+  const blocked = useDisabledReason('admin')
+  if (!useHasServers()) return null
   return (
     <>
-      <DisabledReason reason={useDisabledReason('admin')}>
+      <DisabledReason reason={blocked}>
         <Button variant="default" onClick={open}>
           Join tokens…
         </Button>

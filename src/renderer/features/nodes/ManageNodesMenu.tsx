@@ -12,7 +12,7 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { unevenServices } from '../../../shared/swarm/unbalancedServices.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { allTasks } from '../../api/applyClusterChanges.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
+import { useCluster, useHasServers } from '../../api/clusterHooks.ts'
 import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
@@ -27,6 +27,7 @@ interface ManageNodesMenuProps {
 }
 
 export function ManageNodesMenu(props: ManageNodesMenuProps) {
+  if (!useHasServers()) return null
   return (
     <Menu position="bottom-end" withinPortal>
       <Menu.Target>

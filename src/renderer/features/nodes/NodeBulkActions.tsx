@@ -9,7 +9,7 @@ import {
 } from '@tabler/icons-react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useHasServers } from '../../api/clusterHooks.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import {
   toAvailabilityAction,
@@ -48,6 +48,7 @@ export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
 
 /** The buttons that change the availability or role of the nodes. */
 export function NodeButtons({ nodes }: NodeBulkActionsProps) {
+  const hasServers = useHasServers()
   const managerCount = useClusterSelect(
     (state) => state.nodes.filter(({ role }) => role === 'manager').length,
   )
@@ -72,7 +73,7 @@ export function NodeButtons({ nodes }: NodeBulkActionsProps) {
       {(['worker', 'manager'] as const).map((role) => {
         const Icon = role === 'worker' ? IconArrowBigUpLine : IconArrowBigDownLine
         const withRole = nodes.filter((node) => node.role === role)
-        if (withRole.length === 0) return null
+        if (withRole.length === 0 || !hasServers) return null
         return (
           <ActionButton
             key={role}

@@ -11,6 +11,7 @@ import { NodeLabels } from './NodeLabels.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
 import type { NodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import classes from './NodeDetails.module.css'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 export interface NodeDetailsProps {
   readonly connectionId: string
@@ -29,6 +30,7 @@ export function NodeDetails(props: NodeDetailsProps) {
 }
 
 function MachineSections({ connectionId, node, links: { links, error } }: NodeDetailsProps) {
+  const hasServers = useHasServers()
   const link = links?.get(node.id)
   if (link === undefined) {
     if (error !== null) return <ErrorNotice error={error} title="Could not load the node connections." />
@@ -41,7 +43,7 @@ function MachineSections({ connectionId, node, links: { links, error } }: NodeDe
   }
   return (
     <>
-      <NodeConnectionPanel connectionId={connectionId} node={node} link={link} />
+      {hasServers && <NodeConnectionPanel connectionId={connectionId} node={node} link={link} />}
       <SystemInfoPanel connectionId={connectionId} node={node} link={link} />
       <NodeDiskPanel connectionId={connectionId} node={node} link={link} />
     </>

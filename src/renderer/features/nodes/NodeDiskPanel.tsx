@@ -15,6 +15,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { MachineSectionHeader } from './MachineSectionHeader.tsx'
 import machine from './NodeDetails.module.css'
 import classes from './NodeDisk.module.css'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 const categoryLabels: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {
   images: 'Images',
@@ -86,6 +87,7 @@ interface DiskUsageProps {
 }
 
 export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
+  const hasServers = useHasServers()
   const dockerBytes = categories.reduce((sum, { bytes }) => sum + bytes, 0)
   // The space used by non-Docker files. The difference can be negative, because Docker and the file system
   // count links and sparse files differently.
@@ -123,7 +125,7 @@ export function DiskUsage({ disk: { parts: categories, notes }, used, total }: D
         <ul className={machine.notes} aria-label="Items that could not be measured">
           {notes.map((note) => (
             <li key={note}>
-              <StatusGlyph status="warn" size={13} />
+              <StatusGlyph status={hasServers ? 'warn' : 'idle'} size={13} />
               <span>{note}</span>
             </li>
           ))}

@@ -5,7 +5,13 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { mayStillRun } from '../../../shared/model/swarm/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/pageUrls.ts'
-import { useClusterSelect, useConnectionId, useNode, useTasksOfNode } from '../../api/clusterHooks.ts'
+import {
+  useClusterSelect,
+  useConnectionId,
+  useNode,
+  useTasksOfNode,
+  useHasServers,
+} from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeInspectQuery, nodeTasksQuery } from '../../api/queries.ts'
 import { DetailHeader } from '../../ui/page/DetailHeader.tsx'
@@ -51,6 +57,7 @@ export function NodePage() {
 
 function Detail({ node }: { readonly node: SwarmNode }) {
   const connectionId = useConnectionId()
+  const hasServers = useHasServers()
   const liveTasks = useTasksOfNode(node.id)
   const [search, setSearch] = useSearchParams()
   const tab = search.get('tab') ?? 'tasks'
@@ -188,7 +195,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
               <NodeDetails connectionId={connectionId} node={node} links={nodeConnections} />
             ),
           },
-          ...(isLost && tab !== 'failure'
+          ...((isLost || !hasServers) && tab !== 'failure'
             ? []
             : [
                 {

@@ -15,6 +15,7 @@ import { useNow } from '../../ui/useNow.ts'
 import { MachineSectionHeader } from './MachineSectionHeader.tsx'
 import { formatSystemInfo, type MachineFact } from './formatSystemInfo.ts'
 import classes from './NodeDetails.module.css'
+import { useHasServers } from '../../api/clusterHooks.ts'
 
 export interface SystemInfoPanelProps {
   readonly connectionId: string
@@ -26,6 +27,7 @@ export interface SystemInfoPanelProps {
 const CLOCK_STEP_MS = 60_000
 
 export function SystemInfoPanel({ connectionId, node, link }: SystemInfoPanelProps) {
+  const hasServers = useHasServers()
   const client = useClient()
   const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
   const isDown = link.state.state === 'failed'
@@ -57,7 +59,7 @@ export function SystemInfoPanel({ connectionId, node, link }: SystemInfoPanelPro
             <ul className={classes.notes} aria-label="Information that could not be read">
               {machine.data.notes.map((note) => (
                 <li key={note}>
-                  <StatusGlyph status="warn" size={13} />
+                  <StatusGlyph status={hasServers ? 'warn' : 'idle'} size={13} />
                   <span>{note}</span>
                 </li>
               ))}

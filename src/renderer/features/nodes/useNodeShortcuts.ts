@@ -3,13 +3,14 @@ import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { address } from '../../api/pageUrls.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useConnectionId, useHasServers } from '../../api/clusterHooks.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 
 export function useNodeShortcuts(): (key: string, node: SwarmNode) => void {
   const connectionId = useConnectionId()
-  const isBlocked = useDisabledReason() !== null
+  const hasServers = useHasServers()
+  const isBlocked = useDisabledReason() !== null || !hasServers
   const navigate = useNavigate()
   const openTerminal = useOpenTerminal()
   return useCallback(

@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -20,6 +21,7 @@ import { MuteMenu } from '../problems/MuteMenu.tsx'
 import { ProblemList } from '../problems/ProblemList.tsx'
 import { useProblems } from '../problems/useProblems.ts'
 import classes from '../problems/Problems.module.css'
+import { useDesktop } from '../../api/desktop.ts'
 
 export interface ProblemsProps {
   readonly state: ClusterSnapshot
@@ -34,7 +36,9 @@ export function Problems({ state, events }: ProblemsProps) {
   // Tokens that are limited to certain stacks cannot read cluster-wide checks.
   const enabled = connection.stacks === undefined
   const { review, change } = useExposure(enabled)
+  const { hasServers, isLocal } = getCapabilities(connection, state.nodes, useDesktop() !== null)
   const points = useQuery({ ...singlePointsQuery(useClient(), connectionId, services.length), enabled })
+  const singlePoints = hasServers && !isLocal ? points.data : undefined
   const exposure = review.data?.findings
   const unpinned = usePinSuggestion()
   const [dismissedKinds, setDismissedKinds] = useLocalStorage<string[]>({
@@ -51,7 +55,7 @@ export function Problems({ state, events }: ProblemsProps) {
         cluster: { health, nodesById, servicesById },
         rows: [...rows, ...muted],
         exposure: exposure ?? [],
-        singlePoints: points.data ?? [],
+        singlePoints: singlePoints ?? [],
         unpinned,
         dismissedKinds,
         events: events ?? [],
@@ -65,7 +69,7 @@ export function Problems({ state, events }: ProblemsProps) {
       rows,
       muted,
       exposure,
-      points.data,
+      singlePoints,
       unpinned,
       dismissedKinds,
       events,

@@ -2,6 +2,7 @@
 import { offers, type ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import { actionsGroup, type PaletteEffect, type PaletteClusterState, type AddEntry } from './entryTypes.ts'
 import { matchVerb, type VerbMatch } from './matchVerb.ts'
 import { findMatches } from './search.ts'
@@ -36,6 +37,7 @@ export function addActionEntries(
     const names = number === null ? verbMatch.rest : verbMatch.rest.slice(0, -1)
     const context = { number, managers, connectedNode: info?.nodeId ?? null }
     const addAction = (name: string, action: ActionInput | null, key?: string): void => {
+      if (action?.kind === 'node.update' && !getCapabilities(connection, nodes).hasServers) return
       if (action !== null)
         add(`${offer.label}${name}…`, { kind: 'act', connectionId, action }, verbMatch, key)
     }

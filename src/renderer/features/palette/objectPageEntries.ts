@@ -26,6 +26,7 @@ import {
   toStackItems,
   type SearchItem,
 } from './searchItems.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 
 /** Among equally good verbs, the object with the closest name comes first. */
 const NAME_WEIGHT = 0.01
@@ -38,12 +39,15 @@ export function addObjectPageEntries(
 ): void {
   const { connection, services, nodes, networks, problem } = state
   const isReadOnly = connection.readOnly || problem !== null
+  const { hasServers } = getCapabilities(connection, nodes)
   function add<Value, Target>(
     pages: readonly ObjectPage<Target>[],
     getItems: (names: readonly string[]) => readonly SearchItem<Value>[],
     toTarget: (item: SearchItem<Value>) => Target,
   ): void {
-    for (const { label, keywords, to, key, isChange, isInMenu, ...control } of pages) {
+    for (const { label, keywords, to, key, isChange, isInMenu, ...control } of pages.filter(
+      ({ needsServers }) => hasServers || !needsServers,
+    )) {
       const verb = isReadOnly && isChange ? null : matchVerb(words, label, keywords)
       if (verb === null) continue
       for (const { item, distance } of findMatches(getItems(verb.rest), verb.rest).filter(isNameMatch)) {

@@ -12,6 +12,8 @@ export interface ObjectPage<Target = string> extends PageControl {
   readonly isChange?: true
   /** The keyboard shortcut for this command. It works only while the object's page is open. */
   readonly key?: string
+  /** Omitted for Docker Desktop and similar tools. */
+  readonly needsServers?: true
   /** The button is an item of the page's More actions menu. */
   readonly isInMenu?: true
 }
@@ -64,7 +66,13 @@ export const servicePages: readonly ObjectPage[] = [
     to: address.editService,
   },
   { ...backUp, to: serviceTab(), ...choose('Back up…') },
-  { label: 'Forward a port of', keywords: 'tunnel', to: serviceTab(), ...choose('Forward a port…') },
+  {
+    label: 'Forward a port of',
+    keywords: 'tunnel',
+    needsServers: true,
+    to: serviceTab(),
+    ...choose('Forward a port…'),
+  },
   {
     label: 'Export',
     keywords: 'compose yaml',
@@ -113,7 +121,7 @@ export const appPages: readonly ObjectPage[] = [
   appPanel('Previews', ''),
   { label: 'Preview a branch of', keywords: '', to: address.app, ...choose('Preview a branch…') },
   appPanel('Auto-deploy', 'autodeploy push'),
-  appPanel('Webhook', ''),
+  { ...appPanel('Webhook', ''), needsServers: true },
   { ...remove, label: 'Remove the app', to: address.app, ...choose('Remove…') },
 ]
 
@@ -126,7 +134,7 @@ export const nodePages: readonly ObjectPage[] = [
   { label: 'Tasks of', keywords: 'containers ps', to: nodeTab() },
   { ...labels, to: nodeTab('details'), heading: 'Node labels' },
   { label: 'Details of', keywords: 'machine connection', to: nodeTab('details') },
-  { label: 'Failure impact of', keywords: 'if this node fails', to: nodeTab('failure') },
+  { label: 'Failure impact of', keywords: 'if this node fails', needsServers: true, to: nodeTab('failure') },
   { ...spec, to: (id, node) => `${address.node(id, node, 'details')}&view=json` },
 ]
 

@@ -12,6 +12,8 @@ export interface PageButton {
    */
   readonly buttonLabel?: string | readonly string[]
   readonly allowedReadOnly?: true
+  /** Omitted for Docker Desktop and similar tools. */
+  readonly needsServers?: true
 }
 
 export const pageButtons: readonly PageButton[] = [
@@ -24,6 +26,7 @@ export const pageButtons: readonly PageButton[] = [
   { label: 'Pull an image…', keywords: 'download fetch', page: address.images, buttonLabel: 'Pull…' },
   {
     label: 'Test connections',
+    needsServers: true,
     keywords: 'ssh reach nodes check links',
     page: address.nodes,
     buttonLabel: ['Manage', 'Test connections'],
@@ -31,6 +34,7 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'Connect nodes…',
+    needsServers: true,
     keywords: 'ssh host key trust login credentials',
     page: address.nodes,
     buttonLabel: ['Manage', 'Connect nodes…'],
@@ -38,18 +42,21 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'Join tokens…',
+    needsServers: true,
     keywords: 'command worker manager docker swarm allow address',
     page: address.nodes,
     buttonLabel: 'Join tokens…',
   },
   {
     label: 'Set up a registry…',
+    needsServers: true,
     keywords: 'own images apps push',
     page: address.apps,
     buttonLabel: 'Set up registry…',
   },
   {
     label: 'Rebalance…',
+    needsServers: true,
     keywords: 'spread tasks evenly',
     page: address.nodes,
     buttonLabel: ['Manage', 'Rebalance…'],
@@ -108,12 +115,14 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'Back up Raft state…',
+    needsServers: true,
     keywords: 'swarm managers backup save',
     page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
     buttonLabel: 'Back up Raft state…',
   },
   {
     label: 'Restore Raft state…',
+    needsServers: true,
     keywords: 'swarm managers backup recover',
     page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
     buttonLabel: 'Restore Raft state…',
@@ -126,6 +135,7 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'Restrict swarm ports…',
+    needsServers: true,
     keywords: 'firewall close block',
     page: address.cluster,
     buttonLabel: ['Change', 'Restrict ports…'],

@@ -7,6 +7,8 @@ export interface PagePanel {
   readonly heading?: string
   /** Synonyms, and the settings in the panel. */
   readonly keywords: string
+  /** Omitted for Docker Desktop and similar tools. */
+  readonly needsServers?: true
   readonly onlyIn?: 'desktop' | 'browser'
 }
 
@@ -14,6 +16,7 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
   {
     page: address.cluster,
     label: 'Swarm ports',
+    needsServers: true,
     keywords: 'firewall ufw allowed addresses unrestrict remove restriction',
   },
   {
@@ -21,7 +24,7 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
     label: 'Exposure',
     keywords: 'security review audit hardening open ports public ssh key passwords',
   },
-  { page: address.cluster, label: 'Managers', keywords: 'quorum leader' },
+  { page: address.cluster, label: 'Managers', needsServers: true, keywords: 'quorum leader' },
   { page: address.cluster, label: 'Certificates', keywords: 'ca tls expiry' },
   {
     page: address.cluster,

@@ -189,3 +189,15 @@ test('an empty query lists only pages, clusters and commands', () => {
   const groups = new Set(find('').map((entry) => entry.group))
   expect([...groups]).toEqual(['Pages', 'Clusters', 'Swarmdeck'])
 })
+
+test.each(['Add a node', 'Join tokens', 'Swarm ports', 'Network test', 'Update nodes', 'Terminal'])(
+  'offers %s on a server, but not on Docker Desktop',
+  (query) => {
+    const isOffered = (hostname: string) => {
+      const local = connection({ id: 'lab', endpoint: { kind: 'local', socket: '/var/run/docker.sock' } })
+      const state = { ...createState('lab'), connection: local, nodes: [node({ hostname })] }
+      return find(query, [state]).some(({ label }) => label.startsWith(query))
+    }
+    expect([isOffered('server1'), isOffered('docker-desktop')]).toEqual([true, false])
+  },
+)

@@ -73,7 +73,7 @@ export function findPaletteEntries(
   const staticEntries = [
     ...commandEntries,
     ...connections.map(clusterEntry),
-    ...(current === undefined ? [] : pageEntries(current.connection)),
+    ...(current === undefined ? [] : pageEntries(current)),
     ...settingsEntries(isDesktop),
   ]
   if (words.length === 0) {

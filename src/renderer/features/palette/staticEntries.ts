@@ -1,8 +1,14 @@
 // Lists the palette entries that do not depend on the cluster state: clusters, pages and Swarmdeck commands.
 import type { Connection } from '../../../shared/model/connection.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import { address } from '../../api/pageUrls.ts'
 import { commandKey } from '../../ui/navigation/shortcuts.ts'
-import { actionsGroup, type PaletteEffect, type PaletteEntry } from './entryTypes.ts'
+import {
+  actionsGroup,
+  type PaletteEffect,
+  type PaletteEntry,
+  type PaletteClusterState,
+} from './entryTypes.ts'
 import { pageButtons } from './pageButtons.ts'
 import { clusterPanels, settingsPanels } from './pagePanels.ts'
 import {
@@ -34,8 +40,10 @@ export const clusterEntry = ({ id, name, demo, address: clusterAddress }: Connec
     effect: { kind: 'open', to: address.overview(id) },
   })
 
-export function pageEntries(connection: Connection): readonly StaticEntry[] {
+export function pageEntries({ connection, nodes }: PaletteClusterState): readonly StaticEntry[] {
   const { id, name, readOnly } = connection
+  const { hasServers } = getCapabilities(connection, nodes)
+  const isOffered = (item: { readonly needsServers?: true }) => hasServers || !item.needsServers
   const entry = (
     group: string,
     label: string,
@@ -46,7 +54,7 @@ export function pageEntries(connection: Connection): readonly StaticEntry[] {
     const note = parent === undefined ? name : `${parent.title} · ${name}`
     return toStaticEntry({ id: `${group} ${label}`, group, label, note, effect }, keywords)
   }
-  const pages = clusterPages.flatMap((page) => {
+  const pages = clusterPages.filter(isOffered).flatMap((page) => {
     if (page.keywords === undefined || (page.isForm && readOnly)) return []
     const effect = { kind: 'open', to: getPageUrl(id, page) } as const
     return page.isForm
@@ -54,11 +62,12 @@ export function pageEntries(connection: Connection): readonly StaticEntry[] {
       : entry('Pages', page.title, page.keywords, effect, findParentPage(page))
   })
   const buttons = pageButtons
+    .filter(isOffered)
     .filter(({ allowedReadOnly }) => allowedReadOnly === true || !readOnly)
     .map(({ label, keywords, page, buttonLabel = [] }) =>
       entry(actionsGroup, label, keywords, { kind: 'open', to: page(id), buttons: [buttonLabel].flat() }),
     )
-  const panels = clusterPanels.map(({ label, heading = label, keywords, page }) => {
+  const panels = clusterPanels.filter(isOffered).map(({ label, heading = label, keywords, page }) => {
     const to = page(id)
     const effect = { kind: 'open', to, heading } as const
     return entry(settingsGroup, label, `${keywords} ${heading}`, effect, matchClusterPage(to)?.page)
@@ -73,7 +82,7 @@ export function pageEntries(connection: Connection): readonly StaticEntry[] {
     },
   )
   return [
-    ...(readOnly ? [] : [addNode]),
+    ...(readOnly || !hasServers ? [] : [addNode]),
     ...pages,
     ...buttons,
     ...panels,

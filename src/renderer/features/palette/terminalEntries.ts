@@ -1,5 +1,6 @@
 // Builds the command palette entries that open a terminal on a node or in a running task.
 import type { TerminalTarget } from '../../../shared/model/containers/terminal.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import { terminalsGroup, type PaletteEntry, type PaletteClusterState } from './entryTypes.ts'
 import { findMatches } from './search.ts'
 import { toSearchItem, toServiceItems, toNodeItems, isNameMatch } from './searchItems.ts'
@@ -21,7 +22,8 @@ export function addTerminalEntries(
       keys: isDebug ? [] : ['T'],
     })
   const isRunning = ({ phase }: { readonly phase: string }): boolean => phase === 'running'
-  for (const { item } of findMatches(isDebug ? [] : toNodeItems(nodes), words).filter(isNameMatch))
+  const offersNodes = !isDebug && getCapabilities(connection, nodes).hasServers
+  for (const { item } of findMatches(offersNodes ? toNodeItems(nodes) : [], words).filter(isNameMatch))
     add(`Terminal on ${item.label}`, connection.name, { kind: 'node', id: item.value.id })
   const matchingServices = findMatches(
     toServiceItems(services),

@@ -41,7 +41,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
           ) : (
             <>
               <a href={link.url} target="_blank" rel="noreferrer" title={`Open ${link.url}`}>
-                {link.node}:{port.published}
+                {link.url.includes('//localhost:') ? 'localhost' : link.node}:{port.published}
               </a>{' '}
               to {port.target}/{port.protocol}, {port.mode}
               {canForwardPort && !link.isReachable && running.length > 0 && (

@@ -14,7 +14,7 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import { hasMovableData, type Service } from '../../../shared/model/swarm/service.ts'
-import { useConnectionId, useOperations, useTasksOfService } from '../../api/clusterHooks.ts'
+import { useConnectionId, useOperations, useTasksOfService, useHasServers } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
@@ -52,6 +52,7 @@ export function useServiceActions(service: Service): ObjectActions {
   const tasks = useTasksOfService(service.id).filter((task) => task.phase === 'running')
   const [firstTask] = tasks
   const taskReason = blocked ?? (firstTask === undefined ? 'No task is running' : null)
+  const hasServers = useHasServers()
   return [
     { label: 'Logs', icon: IconFileText, isRowOnly: true, to: address.service(connectionId, name, 'logs') },
     {
@@ -103,7 +104,7 @@ export function useServiceActions(service: Service): ObjectActions {
       icon: IconPlayerPlay,
       ...opens({ kind: 'service.exec', service: name, command: '' }),
     },
-    {
+    hasServers && {
       label: 'Forward a port…',
       group: 'access',
       icon: IconPlugConnected,

@@ -1,6 +1,6 @@
 import { IconFileText, IconPlugConnected, IconRefresh, IconTerminal2 } from '@tabler/icons-react'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useConnectionId, useHasServers } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
@@ -19,6 +19,7 @@ export function useTaskActions(task: Task): ObjectActions {
     service?.restart === 'none'
       ? 'Swarm would not start a replacement, because the restart condition is “none”'
       : null
+  const hasServers = useHasServers()
   return [
     {
       label: 'Logs',
@@ -33,13 +34,14 @@ export function useTaskActions(task: Task): ObjectActions {
       disabledReason,
       run: () => openTerminal(connectionId, { kind: 'task', id: task.id }),
     },
-    service !== undefined && {
-      label: 'Forward a port…',
-      hasButton: true,
-      icon: IconPlugConnected,
-      disabledReason,
-      run: () => openForwardPortDialog({ connectionId, service, tasks: [task] }),
-    },
+    service !== undefined &&
+      hasServers && {
+        label: 'Forward a port…',
+        hasButton: true,
+        icon: IconPlugConnected,
+        disabledReason,
+        run: () => openForwardPortDialog({ connectionId, service, tasks: [task] }),
+      },
     service !== undefined && {
       label: 'Replace task…',
       group: 'change',

@@ -3,7 +3,12 @@ import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/clusterHooks.ts'
+import {
+  useClusterSelect,
+  useConnectionId,
+  useTasksOfService,
+  useHasServers,
+} from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useOpenTerminal } from './useTerminals.ts'
@@ -76,8 +81,10 @@ export function ServiceTerminalButton({ serviceId }: { readonly serviceId: strin
 export function NodeTerminalButton({ nodeId }: { readonly nodeId: string }) {
   const connectionId = useConnectionId()
   const open = useOpenTerminal()
+  const blocked = useDisabledReason('admin')
+  if (!useHasServers()) return null
   return (
-    <DisabledReason reason={useDisabledReason('admin')}>
+    <DisabledReason reason={blocked}>
       <Button
         variant="default"
         leftSection={<IconTerminal2 size={15} stroke={1.6} aria-hidden />}

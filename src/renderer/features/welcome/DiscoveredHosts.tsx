@@ -138,7 +138,7 @@ function HostRow({ host }: { readonly host: DiscoveredEndpoint }) {
       <div className={classes.text}>
         <div className={classes.name}>{host.name}</div>
         <div className={classes.address} title={host.address}>
-          {host.address}
+          {host.address !== host.name && host.address}
         </div>
       </div>
       {host.savedAs === null ? (

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import net from 'node:net'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { basename, join } from 'node:path'
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { addressOf } from '../../dockerEndpoints/endpoint.ts'
 import { discoverEndpoints } from './discoverEndpoints.ts'
 
@@ -31,7 +31,7 @@ function context(name: string, host: string, tlsFiles: readonly string[] = []): 
 const discover = async (env?: Record<string, string>, saved: readonly string[] = []) =>
   (
     await discoverEndpoints(deps(env), (endpoint) => (saved.includes(addressOf(endpoint)) ? 'saved' : null))
-  ).filter((entry) => !entry.address.startsWith('local /var/run'))
+  ).filter((entry) => entry.source !== 'local' || JSON.stringify(entry.endpoint).includes(basename(home)))
 
 it('finds all Docker contexts except plain TCP and malformed ones', async () => {
   context('desk', 'unix:///run/user/1000/docker.sock')
@@ -113,4 +113,16 @@ it('finds DOCKER_HOST unless it is a duplicate or uses plain TCP', async () => {
     ['context', 'DOCKER_HOST', 'ssh root@10.0.0.1'],
   ])
   for (const invalid of ['', 'what', 'unix://']) expect((await discoverWithHost(invalid)).length).toBe(1)
+})
+
+it('lists Docker Desktop once, also if a link and a context lead to it', { tags: 'posix' }, async () => {
+  const socket = join(home, '.docker', 'run', 'docker.sock')
+  mkdirSync(join(socket, '..'), { recursive: true })
+  const server = net.createServer().listen(socket)
+  onTestFinished(() => void server.close())
+  symlinkSync(socket, join(home, 'docker.sock'))
+  context('desktop-linux', `unix://${socket}`)
+  expect(await discover({ XDG_RUNTIME_DIR: home })).toMatchObject([
+    { name: 'Docker Desktop', address: 'Docker Desktop' },
+  ])
 })

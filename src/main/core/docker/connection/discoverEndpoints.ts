@@ -1,11 +1,12 @@
 // Discovers endpoints on this computer: local sockets, DOCKER_HOST, Docker contexts and hosts in ~/.ssh/config.
-import { stat } from 'node:fs/promises'
+import { realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   endpoint as endpointSchema,
   type Endpoint,
   type DiscoveredEndpoint,
 } from '../../../../shared/model/connection.ts'
+import { findDesktopTool } from '../../../../shared/swarm/capabilities.ts'
 import { readDockerContexts, readDockerHost } from './dockerContexts.ts'
 import { addressOf, parseSshTarget } from '../../dockerEndpoints/endpoint.ts'
 import type { TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
@@ -31,7 +32,9 @@ export async function discoverEndpoints(
   // Like the Docker CLI, treat DOCKER_HOST as a context.
   const fromEnvironment =
     environment === null ? [] : [toDiscovered('context', 'DOCKER_HOST', environment, savedAs)]
-  const fromContexts = contexts.map(({ name, endpoint }) => toDiscovered('context', name, endpoint, savedAs))
+  const fromContexts = contexts.map(({ name, endpoint }) =>
+    toDiscovered('context', findDesktopTool(endpoint) ?? name, endpoint, savedAs),
+  )
   const seen = new Set<string>()
   return [...local, ...fromEnvironment, ...fromContexts, ...hosts].filter((each) => {
     const key = `${each.source === 'local' ? 'context' : each.source} ${each.address}`
@@ -62,9 +65,16 @@ async function findLocalEngines(
       ),
     ),
   )
-  return candidates
+  const found = candidates
     .filter((_, index) => exists[index])
-    .map(({ name, socket }) => toDiscovered('local', name, { kind: 'local', socket }, savedAs))
+    .map(async ({ name, socket }) => {
+      // On a Mac, the default socket is a link to the socket of Docker Desktop or a similar tool.
+      const link = { kind: 'local', socket } as const
+      const target = { ...link, socket: await realpath(socket).catch(() => socket) }
+      const tool = savedAs(link) === null ? findDesktopTool(target) : null
+      return toDiscovered('local', tool ?? name, tool === null ? link : target, savedAs)
+    })
+  return Promise.all(found)
 }
 
 /**

@@ -27,6 +27,18 @@ function mapMembershipError(error: unknown, about: string): AppError {
   if (/already part of a swarm/i.test(message)) {
     return new AppError('swarm.already', 'This server is already part of a swarm.', { cause: error })
   }
+  if (/could not (?:choose an IP address to advertise|find the system's IP address)/.test(message)) {
+    const found = /\(([^()]+ and [^()]+)\)/.exec(message)?.[1]
+    return new AppError(
+      'engine.invalid',
+      `Docker could not choose an address for the swarm. It found ${found ?? 'none'}.`,
+      {
+        field: 'advertiseAddr',
+        hint: 'Enter the advertise address at which other nodes can reach this one. If no node will join, 127.0.0.1 works.',
+        cause: error,
+      },
+    )
+  }
   if (/live-?restore/i.test(message)) {
     return new AppError(
       'engine.invalid',

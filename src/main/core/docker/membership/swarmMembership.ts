@@ -15,7 +15,7 @@ import { withPort } from './savedSwarmAddresses.ts'
 
 export interface InitOptions {
   /** Address or interface, with or without a port. */
-  readonly advertiseAddr: string
+  readonly advertiseAddr?: string | undefined
   readonly listenAddr?: string | undefined
   readonly dataPathAddr?: string | undefined
   /** Defaults to 4789 if 0 or omitted. */
@@ -114,7 +114,7 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
   const autolock = options.autolock ?? false
   const body = {
     ListenAddr: options.listenAddr ?? DEFAULT_LISTEN_ADDRESS,
-    AdvertiseAddr: options.advertiseAddr,
+    AdvertiseAddr: options.advertiseAddr ?? '',
     DataPathAddr: options.dataPathAddr ?? '',
     DataPathPort: options.dataPathPort ?? 0,
     // Docker rejects a subnet size without address pools.

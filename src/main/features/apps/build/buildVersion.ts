@@ -1,14 +1,13 @@
 // Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
-import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { inspectImage, tagImage } from '../../../core/docker/api/images.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
 import {
   buildDockerfile,
   checkRegistry,
+  pinWithoutPush,
   pushToRegistry,
   describeDistribution,
   distributeOverSsh,
@@ -23,7 +22,7 @@ import type { AppTools } from '../appTools.ts'
 import { versionLabelKey } from '../../../../shared/apps/localImages.ts'
 
 export interface BuiltVersion {
-  /** The image reference, pinned by digest. */
+  /** The image reference, pinned by digest or by a unique tag. */
   readonly image: string
   readonly capabilities: ImageCapabilities
   /** The result of copying the image to the nodes. Null if the nodes pull the image from a registry. */
@@ -127,10 +126,7 @@ export async function buildVersion(
     },
   }
   const distributeStep: Step = {
-    title:
-      otherNodes.length === 0
-        ? 'Pin the image by digest'
-        : `Copy the image to ${otherNodes.length + 1} nodes`,
+    title: otherNodes.length === 0 ? 'Pin the image' : `Copy the image to ${otherNodes.length + 1} nodes`,
     async *run(stepTools, stopSignal) {
       const distribution = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
       distributionResult = yield* distributeOverSsh(
@@ -146,17 +142,13 @@ export async function buildVersion(
   return { steps: [build, registry === '' ? distributeStep : push], built }
 }
 
-const imageRecord = z.object({ Id: z.string() })
-
 /**
  * Gives an earlier build of the same commit its own tag, which `pruneVersions` removes later. The containerd
  * store drops an image when a build takes its only tag, even if a service refers to the image by digest.
  */
 async function keepEarlierBuild(engine: Engine, tag: string, signal: AbortSignal): Promise<void> {
-  const about = `image ${tag}`
   try {
-    const { Id: id } = imageRecord.parse(await inspectImage(engine, tag, signal, { noTimeout: true }))
-    await tagImage(engine, id, signal, { repo: `${tag}-${id.replace('sha256:', '').slice(0, 12)}`, about })
+    await pinWithoutPush(engine, tag, signal)
   } catch (error) {
     if (!isNotFound(error)) throw error
   }

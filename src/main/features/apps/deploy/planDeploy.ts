@@ -8,6 +8,7 @@ import { defaultDomain, defaultReplicas, volumesFor } from '../../../../shared/a
 import type { AppData } from '../../../../shared/model/apps/app.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { isDesktopNode } from '../../../../shared/swarm/capabilities.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -68,6 +69,14 @@ export function withStageHint(
     message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${builtStage}.`,
     hint: `${error.hint} You can choose another Dockerfile stage in the Build section: ${formatList(others)}.`,
   })
+}
+
+/** Starts at the same port as Docker does. */
+function findFreePort(services: readonly Service[]): number {
+  const used = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
+  let port = 30_000
+  while (used.has(port)) port += 1
+  return port
 }
 
 function assertPortAvailable(
@@ -139,9 +148,16 @@ export async function planDeploy(
     input
   const fallbackDomain = input.publishedPort === undefined ? defaultDomain(app, services) : ''
   const domain = input.address === undefined ? (input.domain ?? fallbackDomain) : ''
+  // Docker Desktop does not forward a port that Docker assigns (moby/moby#47835).
+  const needsPort =
+    existing === undefined &&
+    domain === '' &&
+    !input.address?.domains.length &&
+    [...state.nodes.values()].some(isDesktopNode)
   const action = {
     ...input,
     dockerfile,
+    ...(needsPort && { publishedPort: input.publishedPort ?? findFreePort(services) }),
     ...(existing === undefined ? { volumes, replicas, domain } : {}),
   }
   const builder = chooseBuilder(action, currentRecord, state, tools)

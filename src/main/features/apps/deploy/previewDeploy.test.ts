@@ -198,3 +198,23 @@ test.each([false, true])('a preview gets its app’s build secrets unless it is 
   const plan = await planDeploy(fake.engine, deployAction(input), { ...tools, buildSecrets }, signal)
   expect(plan.storedSecrets).toEqual(isFork ? {} : secrets)
 })
+
+test.each([
+  ['docker-desktop', {}, 30_001],
+  ['docker-desktop', { publishedPort: 8080 }, 8080],
+  ['node1', {}, undefined],
+])('a new app on %s with %j requests the port %s', async (hostname, input, port) => {
+  const other = serviceOf('other', {
+    ports: [{ published: 30_000, target: 80, protocol: 'tcp', mode: 'ingress' }],
+  })
+  const tools = createTools([other])
+  const state = { ...(await tools.clusterState(signal)), nodes: byId([manager(hostname)]) }
+  const action = deployAction({ address: { domains: [] }, ...input })
+  const plan = await planDeploy(
+    engineAt('/nowhere'),
+    action,
+    { ...tools, clusterState: async () => state },
+    signal,
+  )
+  expect(plan.action.publishedPort).toBe(port)
+})

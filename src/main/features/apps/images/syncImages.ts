@@ -33,7 +33,7 @@ export async function syncImages(
   const requiredImages = appsOf(services.values(), nodes.values()).flatMap(
     ({ name, current, versions, next }) =>
       [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
-        version?.image.startsWith(localImageName(name)) === true
+        version?.image.startsWith(localImageName(name)) === true && version.image.includes('@')
           ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
           : [],
       ),

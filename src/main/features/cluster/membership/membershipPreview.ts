@@ -37,7 +37,7 @@ export async function initPreview(
       consequence(
         'ok',
         `${name} will become the first manager of a new swarm.`,
-        `Other nodes will connect to this manager at ${withPort(action.advertiseAddr)}. This address cannot be changed later.`,
+        `Other nodes will connect to this manager at ${action.advertiseAddr ? withPort(action.advertiseAddr) : 'the address that Docker chooses'}. This address cannot be changed later.`,
       ),
       ...(pools.length === 0
         ? []

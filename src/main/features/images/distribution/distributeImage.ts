@@ -1,5 +1,6 @@
 // Distributes a built image to the nodes, or pushes it to a registry. Without a registry, the service refers to
 // the image by digest, so Docker uses the node's local copy and does not pull it again.
+import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -7,6 +8,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import { pushImage } from '../buildStream.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { changeNode } from '../../nodes/index.ts'
@@ -14,6 +16,8 @@ import { checkCredentials, decodeRegistryAuth } from '../../registries/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { ImageDelivery, pushToSwarmdeck, summarizeError } from './imageDelivery.ts'
 import { localImageName } from '../../../../shared/apps/localImages.ts'
+import { inspectImage, tagImage } from '../../../core/docker/api/images.ts'
+import { repositoryOf } from '../../../core/images/repoDigests.ts'
 
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>
@@ -34,7 +38,7 @@ export interface DistributeOptions {
 }
 
 export interface DistributionResult {
-  /** The image reference, pinned by digest. */
+  /** The image reference, pinned by digest or by a unique tag. */
   readonly image: string
   /** The nodes that have the image. */
   readonly nodeIds: ReadonlySet<string>
@@ -49,12 +53,17 @@ export interface DistributionResult {
  */
 export async function* distributeOverSsh(
   { image, builder, nodes, label }: DistributeOptions,
-  tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
+  tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry' | 'socket'>,
   manager: (signal: AbortSignal) => Promise<Engine>,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, DistributionResult> {
-  const registry = await tools.imageRegistry()
   const host = await tools.nodeHost(builder.id, signal)
+  if (nodes.length === 0 && (await isDesktopVm(host, tools, signal))) {
+    const local = await pinWithoutPush(await host.engine(signal), image, signal)
+    await setImageLabel(manager, builder, label, true, signal)
+    return { image: local, nodeIds: new Set([builder.id]), missing: [] }
+  }
+  const registry = await tools.imageRegistry()
   const digest = yield* streamOutput((log) =>
     pushToSwarmdeck(host, image, new Set(), { registry, log }, signal),
   )
@@ -65,6 +74,32 @@ export async function* distributeOverSsh(
     copyImage({ image: pinned, from: [builder], nodes, label, log }, tools, manager, signal),
   )
   return { image: pinned, nodeIds: new Set([...nodeIds, builder.id]), missing }
+}
+
+/** An Engine behind a local socket without a shell cannot push to Swarmdeck, whichever tool runs its VM. */
+export const isDesktopVm = async (
+  host: Host,
+  { socket }: Pick<ActionTools, 'socket'>,
+  signal: AbortSignal,
+): Promise<boolean> =>
+  socket !== null &&
+  host.overSsh !== true &&
+  host.shell(signal).then(
+    () => false,
+    (error: unknown) => error instanceof AppError && error.code === 'host.noShell',
+  )
+
+const imageRecord = z.object({ Id: z.string(), RepoDigests: z.array(z.string()).nullish() })
+
+/**
+ * Gives the image a tag that no later build will take. Returns its digest reference, or that tag in the classic
+ * image store, which has a digest only after a push.
+ */
+export async function pinWithoutPush(engine: Engine, tag: string, signal: AbortSignal): Promise<string> {
+  const { Id, RepoDigests } = imageRecord.parse(await inspectImage(engine, tag, signal, { noTimeout: true }))
+  const uniqueTag = `${tag}-${Id.replace('sha256:', '').slice(0, 12)}`
+  await tagImage(engine, Id, signal, { repo: uniqueTag, about: `image ${tag}` })
+  return RepoDigests?.find((name) => name.startsWith(`${repositoryOf(tag)}@`)) ?? uniqueTag
 }
 
 interface CopyOptions {

@@ -17,6 +17,7 @@ import {
   buildDockerfile,
   checkRegistry,
   copyImage,
+  isDesktopVm,
   pushToRegistry,
   pushToSwarmdeck,
   readDockerfile,
@@ -131,14 +132,6 @@ export async function ensureDigest(
   if (await isDesktopVm(host, tools, signal)) return
   await pushToSwarmdeck(host, tag, new Set(), { registry: await tools.imageRegistry(), log }, signal)
 }
-
-const isDesktopVm = async (host: Host, { socket }: ActionTools, signal: AbortSignal): Promise<boolean> =>
-  socket !== null &&
-  host.overSsh !== true &&
-  host.shell(signal).then(
-    () => false,
-    (error: unknown) => error instanceof AppError && error.code === 'host.noShell',
-  )
 
 export const createCopyStep = (
   services: ReadonlyArray<Pick<DesiredService, 'name' | 'spec' | 'image'>>,

@@ -67,7 +67,7 @@ export async function fillTemplate(
   }
   const reachable = pickReachableAddress(orderSiteNodes(nodes, answers.node), () => true, true)
   const rendered = await template.render(
-    { answers, previousValues, address: toUrlHost(reachable?.address ?? ''), freePort },
+    { answers, previousValues, address: reachable ? toUrlHost(reachable) : '', freePort },
     signal,
   )
   const adapted = pinTemplate(

@@ -58,7 +58,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
           <NumberInput
             label="Published port"
             description="The app is reachable on this port of every node."
-            placeholder="assigned by Docker"
+            placeholder="automatic"
             value={edits.publishedPort ?? ''}
             onChange={(publishedPort) => onChange({ publishedPort })}
             error={errors['publishedPort']}

@@ -3,9 +3,10 @@ import { Autocomplete, Radio, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { findRegistryStore } from '../../../../shared/apps/swarmRegistry.ts'
+import { isNodeDisconnected } from '../../../../shared/swarm/capabilities.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useCluster } from '../../../api/clusterHooks.ts'
+import { useCluster, useHasServers } from '../../../api/clusterHooks.ts'
 import { useMetrics } from '../../../api/useMetrics.ts'
 import { registriesQuery } from '../../../api/queries.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
@@ -27,13 +28,14 @@ export function ImageDistributionPanel({ edits, errors, onChange }: ImageDistrib
   const { missing } = useMetrics()
   const { registry = null, buildOn = '' } = edits
   const readyNodes = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
-  const disconnectedNodes = readyNodes.filter(({ id }) => missing.has(id))
+  const disconnectedNodes = readyNodes.filter(({ id }) => isNodeDisconnected(missing.get(id)))
   const savedCredentials = useQuery(registriesQuery(useClient())).data
   const servers = [...new Set(savedCredentials?.map(({ server }) => server))].filter(
     (server) => server !== '',
   )
   const hasSwarmRegistry = findRegistryStore(services) !== undefined
   const server = registry?.split('/')[0] ?? ''
+  if (!useHasServers()) return null
   return (
     <Panel title="How the image reaches the nodes">
       <div className={classes.fields}>

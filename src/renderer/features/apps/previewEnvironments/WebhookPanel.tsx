@@ -1,7 +1,7 @@
 // Shows the cluster's webhook URL and last delivery on an app's page.
 import { Button } from '@mantine/core'
 import type { App } from '../../../../shared/model/apps/app.ts'
-import { useConnectionId } from '../../../api/clusterHooks.ts'
+import { useConnectionId, useHasServers } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
@@ -21,6 +21,7 @@ export function WebhookPanel({ app }: { readonly app: App }) {
   const target = { connectionId: useConnectionId(), repository: app.source.url }
   const { data: webhook, error, refetch } = useWebhook(target)
   const blocked = useWebhookDisabledReason()
+  if (!useHasServers() && !webhook?.isServed) return null
   return (
     <Panel
       title="Webhook"

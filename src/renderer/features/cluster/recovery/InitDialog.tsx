@@ -29,7 +29,6 @@ export function InitDialog({ connection, control }: InitDialogProps) {
     initial: emptyInitForm,
     suggested: { advertiseAddr: suggested },
     validate: validateInitForm,
-    quietIfEmpty: ['advertiseAddr'],
   })
   if (operation !== null) {
     return <NewKey connectionId={connection.id} operation={operation} control={control} />
@@ -50,8 +49,8 @@ export function InitDialog({ connection, control }: InitDialogProps) {
     >
       <Autocomplete
         label="Advertise address"
-        description="Other nodes connect to this address. Enter one of this server’s IP addresses or an interface name."
-        placeholder="10.0.0.11"
+        description="Other nodes connect to this address. Enter an IP address or an interface name."
+        placeholder="chosen by Docker"
         data={[...available]}
         // Do not open the suggestions on focus. The field is already filled in when the dialog focuses it, so
         // the suggestions would only cover the rest of the form.
@@ -143,7 +142,7 @@ export function validateInitForm(form: InitForm): Validated<ActionInput> {
   const invalidPool = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))
   const input = {
     kind: 'swarm.init',
-    advertiseAddr: form.advertiseAddr,
+    ...(form.advertiseAddr.trim() === '' ? {} : { advertiseAddr: form.advertiseAddr }),
     listenAddr: form.listenAddr.trim() === '' ? '0.0.0.0:2377' : form.listenAddr,
     autolock: form.autolock,
     availability: form.availability,

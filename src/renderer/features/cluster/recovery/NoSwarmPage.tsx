@@ -4,7 +4,7 @@ import type { ClipboardEvent, ReactNode } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { Availability } from '../../../../shared/model/swarm/node.ts'
-import { useClusterSelect } from '../../../api/clusterHooks.ts'
+import { useClusterSelect, useHasServers } from '../../../api/clusterHooks.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { monoText } from '../../../ui/form/inputProps.ts'
 import { useFormState } from '../../../ui/form/useFormState.ts'
@@ -23,6 +23,8 @@ import classes from './Recovery.module.css'
 import { ProblemLayout } from './ProblemLayout.tsx'
 import { useHostAddresses } from './useHostAddresses.ts'
 import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
+import { useRunActions } from '../../actions/ActionForm.tsx'
+import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 
 export interface ProblemPageProps {
   readonly connection: Connection
@@ -35,6 +37,9 @@ export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
   const setup = useStartSetup(connection.id)
   const link = useClusterSelect((state) => state.link)
   const engine = link.state === 'connected' ? `Docker ${link.engineVersion}` : 'Docker'
+  const hasServers = useHasServers()
+  const init = useRunActions(connection.id, onRefresh)
+  const isOneClick = connection.endpoint.kind === 'local'
   const create = () =>
     openDialog('Create a swarm', (control) => <InitDialog connection={connection} control={control} />)
   const join = () =>
@@ -49,52 +54,80 @@ export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
     <ProblemLayout
       connection={connection}
       status="idle"
-      title="This server is not in a swarm"
+      title={`${hasServers ? 'This server' : connection.address} is not in a swarm`}
       description={`${engine} is running on ${connection.name}, but services, stacks and nodes exist only in a swarm.`}
       onRefresh={onRefresh}
     >
+      {init.error !== null && <ErrorNotice error={init.error} />}
       <Panel title="Get started" flush>
         <ul className={classes.choices}>
           <Choice
             title="Create a swarm here"
-            description="This server will become the first manager, a node that controls the swarm. You can add more servers later."
+            description={
+              hasServers
+                ? 'This server will become the first manager, a node that controls the swarm. You can add more servers later.'
+                : 'The swarm will have one node. Your containers will keep running.'
+            }
             button={
               <DisabledReason reason={blocked}>
-                <Button onClick={create}>Create a swarm…</Button>
+                {isOneClick && init.error?.field !== 'advertiseAddr' ? (
+                  <Button loading={init.busy} onClick={() => init.run([{ kind: 'swarm.init' }])}>
+                    Create a swarm
+                  </Button>
+                ) : (
+                  <Button onClick={create}>{isOneClick ? 'Enter an address…' : 'Create a swarm…'}</Button>
+                )}
               </DisabledReason>
             }
           />
-          <Choice
-            title="Join a swarm"
-            description="You need a manager’s address and a join token from that swarm’s Add a node dialog."
-            button={
-              <DisabledReason reason={blocked}>
-                <Button variant="default" onClick={join}>
-                  Join a swarm…
-                </Button>
-              </DisabledReason>
-            }
-          />
-          <Choice
-            title="Set up one or more servers"
-            description="Swarmdeck checks your servers over SSH, fixes common problems and joins them into one swarm."
-            button={
-              <Button variant="default" loading={setup.busy} onClick={() => void setup.start()}>
-                Set up servers…
-              </Button>
-            }
-          />
-          <Choice
-            title="Restore a swarm"
-            description="If all managers are lost, recover the swarm from a backup of its Raft state."
-            button={
-              <DisabledReason reason={blocked}>
-                <Button variant="default" onClick={restore}>
-                  Restore Raft state…
-                </Button>
-              </DisabledReason>
-            }
-          />
+          {isOneClick && (
+            <Choice
+              title="Create a swarm with options"
+              description="Choose its address, address pools or autolock."
+              button={
+                <DisabledReason reason={blocked}>
+                  <Button variant="default" onClick={create}>
+                    Options…
+                  </Button>
+                </DisabledReason>
+              }
+            />
+          )}
+          {hasServers && (
+            <>
+              <Choice
+                title="Join a swarm"
+                description="You need a manager’s address and a join token from that swarm’s Add a node dialog."
+                button={
+                  <DisabledReason reason={blocked}>
+                    <Button variant="default" onClick={join}>
+                      Join a swarm…
+                    </Button>
+                  </DisabledReason>
+                }
+              />
+              <Choice
+                title="Set up one or more servers"
+                description="Swarmdeck checks your servers over SSH, fixes common problems and joins them into one swarm."
+                button={
+                  <Button variant="default" loading={setup.busy} onClick={() => void setup.start()}>
+                    Set up servers…
+                  </Button>
+                }
+              />
+              <Choice
+                title="Restore a swarm"
+                description="If all managers are lost, recover the swarm from a backup of its Raft state."
+                button={
+                  <DisabledReason reason={blocked}>
+                    <Button variant="default" onClick={restore}>
+                      Restore Raft state…
+                    </Button>
+                  </DisabledReason>
+                }
+              />
+            </>
+          )}
         </ul>
       </Panel>
       {!connection.demo && <ProjectsPanel connection={connection} />}

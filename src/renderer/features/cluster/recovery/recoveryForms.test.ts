@@ -59,7 +59,6 @@ describe('creating a swarm', () => {
   })
 
   it.each([
-    [{ advertiseAddr: '' }, 'advertiseAddr', 'Enter an address.'],
     [{ advertiseAddr: 'http://x' }, 'advertiseAddr', /without spaces or slashes/],
     [{ dataPathPort: '80' }, 'dataPathPort', /between 1024 and 49151/],
     [

@@ -75,6 +75,14 @@ describe('a server that is not in a swarm', () => {
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
 
+  it('lets Docker choose the address if none is known', async () => {
+    const view = show('swarm.none', {}, { endpoint: sshEndpoint('node1') })
+    await press('Create a swarm…')
+    await confirm('Create swarm')
+    await waitFor(() => expect(runInputs(view)).toHaveLength(1))
+    expect(runInputs(view)[0]).not.toHaveProperty('action.advertiseAddr')
+  })
+
   it('suggests the addresses of the host without overwriting user input', async () => {
     show(
       'swarm.none',
@@ -103,7 +111,7 @@ describe('a server that is not in a swarm', () => {
     await userEvent.paste('http://x')
     expect(await screen.findByText(/Enter an address without spaces or slashes/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Create swarm' })).toBeDisabled()
-    expect(view.inputsOf('actions.preview')).toEqual([])
+    expect(JSON.stringify(view.inputsOf('actions.preview'))).not.toContain('advertiseAddr')
   })
 
   it('shows the unlock key before closing if autolock is on', async () => {

@@ -1,6 +1,6 @@
 import { NavLink } from 'react-router'
 import { address } from '../../../api/pageUrls.ts'
-import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
+import { useClusterSelect, useConnectionId, useHasServers } from '../../../api/clusterHooks.ts'
 import { formatCount } from '../../../ui/format.ts'
 import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
 import classes from '../../../ui/page/PageTabs.module.css'
@@ -11,6 +11,7 @@ export function NodesTabs() {
   const isBroken = useClusterSelect(
     ({ health }) => health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false,
   )
+  if (!useHasServers()) return null
   return (
     <nav className={classes.tabs} aria-label="Node pages">
       <NavLink to={address.nodes(connectionId)} end>
