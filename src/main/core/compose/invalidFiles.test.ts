@@ -52,6 +52,34 @@ describe('a malformed stack file', () => {
 
 const good = 'version: "3.8"\nservices:\n  web:\n    image: app:1\n'
 
+it('reports all mistakes at once, and each only once', () => {
+  const loaded = loadStack(
+    sourceOf(`services:
+  web:
+    imgae: app:1
+    ports: ['8080:80:80']
+    networks: [back]
+  db:
+    volumes: ['data:/data']
+    deploy:
+      replicas: two
+      resources: { limits: { memory: lots } }
+      restart_policy: { condition: sometimes }
+`),
+  )
+  expect(loaded.file).toBeNull()
+  expect(loaded.problems.map(({ path }) => path).toSorted()).toEqual([
+    'services.db',
+    'services.db.deploy.replicas',
+    'services.db.deploy.resources.limits.memory',
+    'services.db.deploy.restart_policy.condition',
+    'services.db.volumes[0]',
+    'services.web.imgae',
+    'services.web.networks[0]',
+    'services.web.ports[0]',
+  ])
+})
+
 it.each([
   ['low', Buffer.from(`\uFEFF${good}`, 'utf16le')],
   ['high', Buffer.from(`\uFEFF${good}`, 'utf16le').swap16()],

@@ -61,17 +61,21 @@ export function loadStack(source: StackSource): LoadResult {
   )
   // This marks the variables that builds pass through as used.
   readBuilds(loaded)
-  const isComplete = problems.errors === 0 && trees.length === source.compose.length
-  const file = isComplete ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
-  // Run these checks only on a valid Swarm stack file. A Compose file that was written for a single host must
-  // first be adapted for Swarm.
-  if (file !== null && isSwarmCompatible && problems.errors === 0) {
-    const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
-    reportConversionProblems(file, nearestTo, problems)
-    warnAboutDaemonRejections(file, nearestTo, problems)
-  }
+  const isValid = problems.errors === 0
+  const isReadable = trees.length === source.compose.length && versions.every(({ minor }) => minor !== null)
   for (const { code, place, message, hint } of loaded.refusals)
     problems.error(code, [PROJECT_KEY], place ?? null, message, hint)
+  // Continue after errors, so that all mistakes are reported at once.
+  problems.startStage()
+  const merged = isReadable ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
+  // A Compose file that was written for a single host must first be adapted for Swarm.
+  if (merged !== null && isSwarmCompatible) {
+    problems.startStage()
+    const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
+    reportConversionProblems(merged, nearestTo, problems)
+    warnAboutDaemonRejections(merged, nearestTo, problems)
+  }
+  const file = isValid ? merged : null
   return { file, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
 }
 

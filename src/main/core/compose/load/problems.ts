@@ -24,6 +24,13 @@ export class Problems {
   readonly #all: ComposeProblem[] = []
   readonly #seen = new Set<string>()
   #errors = 0
+  readonly #dropped: ComposeProblem[] = []
+  #earlierErrors: readonly ComposeProblem[] = []
+
+  /** Starts the next stage of checks. Its problems are dropped if an error of an earlier stage explains them. */
+  startStage(): void {
+    this.#earlierErrors = [...this.#all, ...this.#dropped].filter(({ severity }) => severity === 'error')
+  }
 
   error(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('error', code, path, where, message, hint)
@@ -60,7 +67,30 @@ export class Problems {
     const dedupeKey = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
     if (this.#seen.has(dedupeKey)) return
     this.#seen.add(dedupeKey)
+    const problem = { severity, code: `compose.${code}`, message, hint, path: formatKeyPath(path), place }
+    if (this.#earlierErrors.some((error) => explains(error, problem))) {
+      if (this.#dropped.length < MAX_PROBLEMS) this.#dropped.push(problem)
+      return
+    }
     if (severity === 'error') this.#errors += 1
-    this.#all.push({ severity, code: `compose.${code}`, message, hint, path: formatKeyPath(path), place })
+    this.#all.push(problem)
   }
+}
+
+const isWithin = (path: string, parent: string): boolean =>
+  path === parent || path.startsWith(`${parent}.`) || path.startsWith(`${parent}[`)
+
+const getParent = (path: string): string => path.replace(/[.[][^.[]*$/, '')
+
+function explains(error: ComposeProblem, { code, path }: ComposeProblem): boolean {
+  // A YAML error has no path, and may have removed any part of the file.
+  if (error.path === '') return error.code !== 'compose.duplicateKey'
+  // The conversion repeats these two checks, with other paths.
+  if (error.code === 'compose.missing') return [path, getParent(path)].includes(error.path)
+  if (error.code === 'compose.undefined' && isWithin(path, getParent(error.path))) return true
+  if (isWithin(path, error.path)) return true
+  // A key or a top-level section can seem absent because it is misspelled.
+  if (code === 'compose.missing') return getParent(error.path) === path
+  if (code === 'compose.undefined' && /^(?!name$|version$)[^.]+$/.test(error.path)) return true
+  return isWithin(error.path, path)
 }
