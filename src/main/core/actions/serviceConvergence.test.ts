@@ -351,7 +351,7 @@ describe('a service that runs once', () => {
     poll([...failed.slice(0, 1), next], once)
     expect(poll([...failed, done(1, 4), next], once)).toMatchObject({
       state: 'running',
-      detail: '1 of 2 completed',
+      detail: '1 of 2 completed; pulling the image on node1',
     })
     expect(poll([...failed, done(1, 4), done(2)], { ...once, after: 20_000 })).toMatchObject({
       state: 'converged',
@@ -556,4 +556,10 @@ test('an unchanged worker that exits regularly need not outlive its predecessor'
   const check = (lifetime: number) =>
     createPoller({ replicas: 1, isUnchanged: true })(tasks(lifetime), { after: 9000 }).state
   expect([check(95), check(10)]).toEqual(['converged', 'running'])
+})
+
+test('names the node that is pulling the image', () => {
+  const poll = createPoller({ replicas: 1 })
+  expect(poll([task('a', 1, 'preparing')]).detail).toBe('0 of 1 running; pulling the image on node1')
+  expect(poll([task('a', 1, 'starting')]).detail).toBe('0 of 1 running')
 })

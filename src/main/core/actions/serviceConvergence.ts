@@ -472,5 +472,10 @@ function describeProgress(snapshot: ServiceSnapshot, { progress, stateLabel }: T
   const { done, total } = progress ?? { done: 0, total: 0 }
   if (done === total && stopping > 0) return stopping === 1 ? '1 task stopping' : `${stopping} tasks stopping`
   const verb = service.update.state === 'rollback_started' ? 'rolled back' : stateLabel
-  return `${done} of ${total} ${verb}${describeFirstHealthCheck(snapshot)}`
+  const pulling = tasks.filter(({ state, phase }) => state === 'preparing' && phase === 'starting')
+  const activity =
+    pulling.length > 0
+      ? `; pulling the image${onNodes(pulling, snapshot.nodes)}`
+      : describeFirstHealthCheck(snapshot)
+  return `${done} of ${total} ${verb}${activity}`
 }
