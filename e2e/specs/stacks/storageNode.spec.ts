@@ -71,6 +71,7 @@ test(
 
     await cli.run('plain', image)
     await screen.goTo('services/plain/edit')
+    await screen.button('Mounts').click()
     await screen.button('Add mount').click()
     await page.getByRole('textbox', { name: 'Volume', exact: true }).fill('uploads')
     await page.getByLabel('Container path').fill('/data')

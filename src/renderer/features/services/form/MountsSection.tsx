@@ -1,6 +1,7 @@
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
+import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { formatListItem } from './formatListItem.ts'
@@ -9,12 +10,13 @@ import classes from './ServiceForm.module.css'
 
 export function MountsSection({ form }: SectionProps) {
   const { mounts } = form.values
+  const { isNew } = useFormPage()
   return (
     <FormSection
       title="Mounts"
       fields={['mounts']}
       summary={mounts.length === 0 ? 'none' : <code>{mounts.map(formatListItem).join(', ')}</code>}
-      isOpen
+      isOpen={isNew}
     >
       <FieldList label="Mounts" path="mounts">
         {mounts.map((mount, index) => (

@@ -3,6 +3,7 @@
 import { NumberInput, Select } from '@mantine/core'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
+import { useFormPage } from './formPageContext.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { formatListItem } from './formatListItem.ts'
@@ -12,12 +13,13 @@ import classes from './ServiceForm.module.css'
 
 export function PortsSection({ form }: SectionProps) {
   const { ports } = form.values
+  const { isNew } = useFormPage()
   return (
     <FormSection
       title="Ports"
       fields={['ports', 'endpointMode']}
       summary={ports.length === 0 ? 'none published' : <code>{ports.map(formatListItem).join(', ')}</code>}
-      isOpen
+      isOpen={isNew}
     >
       <FieldList label="Ports" path="ports">
         {ports.map((_, index) => (

@@ -93,7 +93,8 @@ it.each([
       }),
     },
   })
-  fireEvent.click(await screen.findByText('Add mount'))
+  fireEvent.click(await screen.findByText('Mounts'))
+  fireEvent.click(screen.getByText('Add mount'))
   fireEvent.change(screen.getByPlaceholderText('anonymous volume'), { target: { value: 'data' } })
   fireEvent.change(screen.getByLabelText('Container path'), { target: { value: '/data' } })
   await userEvent.click(screen.getByText('Update shop_web'))
@@ -109,7 +110,7 @@ it.each([
   await waitFor(() => expect(view.inputsOf('actions.run')).toMatchObject(expected))
 })
 
-it('expands only the common sections and the sections with custom values', async () => {
+it('starts with the image and the variables, and folds unused sections', async () => {
   const web = service({ name: 'shop_web' })
   const Spec = {
     Name: 'shop_web',
@@ -121,19 +122,16 @@ it('expands only the common sections and the sections with custom values', async
       MaxFailureRatio: 0,
       Order: 'stop-first',
     },
-    TaskTemplate: { ContainerSpec: { Image: 'web', Init: false }, RestartPolicy: { Condition: 'none' } },
+    TaskTemplate: {
+      ContainerSpec: { Image: 'web', Init: false, StopGracePeriod: 1e9 },
+      RestartPolicy: { Condition: 'none' },
+    },
   }
   renderCluster(<ServiceEditor service={web} />, {
     snapshot: { services: [web] },
     answers: { 'services.inspect': () => ({ Spec }) },
   })
-  await screen.findByText('Add mount')
+  await screen.findByText('Mounts')
   const expanded = [...document.querySelectorAll('h2 [aria-expanded=true]')]
-  expect(expanded.map((each) => each.textContent)).toEqual([
-    'Image',
-    'Environment',
-    'Ports',
-    'Mounts',
-    'Restart',
-  ])
+  expect(expanded.map((each) => each.textContent)).toEqual(['Image', 'Environment', 'Restart', 'Command'])
 })

@@ -209,7 +209,6 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
             ) : (
               <FormPageContext value={pageState}>
                 <ImageSection form={form} image={service.image.replace(/@.*$/, '')} />
-                <CommandSection form={form} />
                 <EnvironmentSection form={form} />
                 <PortsSection form={form} />
                 <MountsSection form={form} />
@@ -222,6 +221,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
                 <HealthSection form={form} />
                 <LabelsSection form={form} />
                 <RestartSection form={form} />
+                <CommandSection form={form} />
                 <LoggingSection form={form} />
                 <OtherSettings live={currentSpec} />
               </FormPageContext>
