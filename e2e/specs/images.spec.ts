@@ -9,7 +9,7 @@ test(
     const images = screen.table('Images')
     const web = (version: string) => images.row(`registry.example.com/shop/web:${version}`)
     await expect(web('4.12.0')).toContainText('shop_web')
-    await expect(web('4.11.3')).toContainText('Needed to roll back shop_web')
+    await expect(web('4.11.3')).toContainText('shop_web (for rollback)')
     await expect(web('4.10.0')).toContainText('Unused')
 
     await screen.button('Free space…').click()

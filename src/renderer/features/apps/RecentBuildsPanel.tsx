@@ -68,7 +68,7 @@ export function RecentBuildsPanel({ apps, builds, running }: BuildsPanelProps) {
             { label: 'When', width: 74, render: ({ at }) => <RelativeTime at={at} /> },
             {
               label: 'App',
-              width: 180,
+              width: Math.min(180, 32 + 8 * Math.max(3, ...rows.map(({ app }) => app.length))),
               cellProps: ({ app }) => ({ title: app }),
               render: ({ app }) => (
                 <Link to={address.app(connectionId, app)} className="quiet">

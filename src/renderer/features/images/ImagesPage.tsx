@@ -34,7 +34,7 @@ import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 
 /** `newer` holds the result of checking the registry for a newer tag. It is undefined before the check. */
-type ImageRow = Image & { readonly newer: NewerTag | undefined }
+type ImageRow = Image & { readonly isLoading: boolean; readonly newer: NewerTag | undefined }
 
 const idOf = ({ id }: Image): string => id
 const nameOf = ({ name }: Image): string => name
@@ -55,7 +55,12 @@ export function ImagesPage() {
     [connectionId, nodes, services],
   )
   const rows = useMemo(
-    () => (reading?.images ?? []).map((image): ImageRow => ({ ...image, newer: newer.get(image.name) })),
+    () =>
+      (reading?.images ?? []).map((image): ImageRow => ({
+        ...image,
+        newer: newer.get(image.name),
+        isLoading: !reading?.ended,
+      })),
     [reading, newer],
   )
   const blocked = useDisabledReason()
@@ -293,7 +298,9 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
           return rollback === null ? (
             <Dash label="nothing" />
           ) : (
-            <span className={typography.faint}>{rollback}</span>
+            <span className={typography.faint} title={rollback}>
+              {rollback}
+            </span>
           )
         return (
           <span

@@ -7,9 +7,11 @@ const needsOn = memoize((on: Image['on']): readonly NodeImageUse[] => on.flatMap
 const needsOf = ({ on }: Image): readonly NodeImageUse[] => needsOn(on)
 
 /** The status is `Kept` if nothing uses the image now, but a service needs it to roll back. */
-export function imageStatus(image: Image): LabeledStatus {
+export function imageStatus(image: Image & { readonly isLoading: boolean }): LabeledStatus {
   const needs = needsOf(image)
   if (needs.some(({ kind }) => kind !== 'previous')) return { status: 'ok', word: 'In use' }
+  // A node that has not responded yet may use the image.
+  if (image.isLoading) return { status: 'busy', word: 'Checking' }
   if (needs.length > 0) return { status: 'done', word: 'Kept' }
   return { status: 'idle', word: image.tagged ? 'Unused' : 'Untagged' }
 }
@@ -21,12 +23,12 @@ const usersIn = memoize((needs: readonly NodeImageUse[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 
-/** Returns a label such as `Needed to roll back shop_api`, or null if no service can roll back to it. */
+/** Returns a label such as `shop_api (for rollback)`, or null if no service can roll back to it. */
 export function formatRollbackUse(image: Image): string | null {
   const services = [
     ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [name] : []))),
   ]
-  return services.length === 0 ? null : `Needed to roll back ${services.join(', ')}`
+  return services.length === 0 ? null : `${services.join(', ')} (for rollback)`
 }
 
 /**

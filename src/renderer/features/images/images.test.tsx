@@ -81,6 +81,11 @@ const newer = (overrides: Partial<NewerTag>): NewerTag => ({
 })
 
 describe('the Images page', () => {
+  it('calls no image unused until all nodes have responded', async () => {
+    renderCluster(<ImagesPage />, { answers: { 'images.read': () => [{ ...reading(), ended: false }] } })
+    expect(await screen.findByRole('row', { name: /web:1.0/ })).toHaveTextContent('Checking')
+  })
+
   it('shows which services use each image, which nodes have it, and whether a newer version exists', async () => {
     renderCluster(<ImagesPage />, {
       answers: {
@@ -99,7 +104,7 @@ describe('the Images page', () => {
     const row = (name: string) => screen.findByRole('row', { name: new RegExp(name) })
     expect(await row('web:1.0')).toHaveTextContent(/Unused.*2 of 3/)
     expect(await row('web:1.1')).toHaveTextContent(/In use.*shop_web/)
-    expect(await row('web:1.2')).toHaveTextContent(/Kept.*Needed to roll back shop_web/)
+    expect(await row('web:1.2')).toHaveTextContent(/Kept.*shop_web \(for rollback\)/)
     expect(await screen.findByText('1.3')).toBeVisible()
     expect(screen.getByText(/login required/)).toBeVisible()
     expect(screen.getByText(/1 of 3 nodes could not be queried, so their images are not shown/)).toBeVisible()

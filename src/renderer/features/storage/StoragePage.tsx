@@ -33,6 +33,8 @@ import {
   getVolumeSource,
   formatVolumeUsers,
   listStandaloneUsers,
+  getScanState,
+  type ScanState,
   volumeStatus,
   describeVolumeProblem,
 } from './volumeLabels.ts'
@@ -42,12 +44,12 @@ import { useVolumeActions } from './useVolumeActions.tsx'
 
 const nameOf = ({ name }: Volume): string => name
 const noVolumes: readonly Volume[] = []
-const facets: readonly Facet<Volume>[] = [
+const volumeFacets = (scan: ScanState): readonly Facet<Volume>[] => [
   {
     id: 'status',
     label: 'Status',
     kind: 'menu',
-    of: (volume) => volumeStatus(volume).word,
+    of: (volume) => volumeStatus(volume, scan).word,
     order: [
       'No response',
       'Mount failed',
@@ -69,9 +71,11 @@ export function StoragePage() {
   const [measureSizes, setMeasureSizes] = useState(false)
   const { reading, isReading, error, refresh } = useVolumes(connectionId, measureSizes)
   const hasSpace = reading?.volumes.some(({ space }) => space !== undefined) ?? false
+  const scan = getScanState(reading)
+  const facets = useMemo(() => volumeFacets(scan), [scan])
   const columns = useMemo(
-    () => volumeColumns(connectionId, measureSizes, hasSpace),
-    [connectionId, measureSizes, hasSpace],
+    () => volumeColumns(connectionId, measureSizes, hasSpace, scan),
+    [connectionId, measureSizes, hasSpace, scan],
   )
   const reason = useCallback((volume: Volume) => {
     const text = describeVolumeProblem(volume)
@@ -217,15 +221,16 @@ function volumeColumns(
   connectionId: string,
   showSizes: boolean,
   hasSpace: boolean,
+  scan: ScanState,
 ): readonly Column<Volume>[] {
   return [
     {
       id: 'status',
       label: 'Status',
       width: 110,
-      sortBy: (volume) => volumeStatus(volume).word,
+      sortBy: (volume) => volumeStatus(volume, scan).word,
       cell: (volume) => {
-        const { status, word } = volumeStatus(volume)
+        const { status, word } = volumeStatus(volume, scan)
         return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
@@ -280,7 +285,7 @@ function volumeColumns(
       text: ({ on }) => on.map(({ hostname }) => hostname).join(' '),
       cell: ({ on }) =>
         on.length === 0 ? (
-          <Dash label="not on any node yet" />
+          <Dash label={scan === 'complete' ? 'not on any node yet' : 'unknown'} />
         ) : (
           <span title={on.map(({ hostname }) => hostname).join('\n')}>{formatNodes(on)}</span>
         ),

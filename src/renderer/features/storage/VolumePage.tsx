@@ -30,7 +30,13 @@ import classes from './Storage.module.css'
 import { VolumeFiles } from './VolumeFiles.tsx'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
 import { useVolumes } from './useVolumes.ts'
-import { formatVolumeKind, getVolumeSource, volumeStatus } from './volumeLabels.ts'
+import {
+  formatVolumeKind,
+  getScanState,
+  getVolumeSource,
+  volumeStatus,
+  type ScanState,
+} from './volumeLabels.ts'
 import { HeaderActions } from '../../ui/page/ObjectActions.tsx'
 import { useVolumeActions } from './useVolumeActions.tsx'
 
@@ -82,7 +88,7 @@ export function VolumePage() {
   }
   return (
     <DetailPage
-      head={<VolumeHeader connectionId={connectionId} volume={volume} isComplete={reading?.ended ?? false} />}
+      head={<VolumeHeader connectionId={connectionId} volume={volume} scan={getScanState(reading)} />}
     >
       {reading !== null && (
         <UnreachableNodesNotice
@@ -92,7 +98,7 @@ export function VolumePage() {
           onRetry={refresh}
         />
       )}
-      <Facts volume={volume} />
+      <Facts volume={volume} scan={getScanState(reading)} />
       <DetailTabs
         current={tab === 'files' ? tab : 'details'}
         href={(id) => (id === 'files' ? address.volumeFiles : address.volume)(connectionId, name)}
@@ -132,13 +138,13 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
   return (
     <DetailsPaneLayout
       label={`Details of ${volume.name}`}
-      status={volumeStatus(volume)}
+      status={volumeStatus(volume, getScanState(reading))}
       name={volume.name}
       to={address.volume(connectionId, volume.name)}
       isBeside={isBeside}
       onClose={onClose}
     >
-      <Facts volume={volume} />
+      <Facts volume={volume} scan={getScanState(reading)} />
       <VolumeDetails
         connectionId={connectionId}
         volume={volume}
@@ -164,15 +170,12 @@ function VolumeDetails(props: VolumeOnNodesProps) {
 interface VolumeHeaderProps {
   readonly connectionId: string
   readonly volume: Volume
+  readonly scan: ScanState
 }
 
-function VolumeHeader({
-  connectionId,
-  volume,
-  isComplete,
-}: VolumeHeaderProps & { readonly isComplete: boolean }) {
-  const actions = useVolumeActions(volume, isComplete)
-  const { status, word } = volumeStatus(volume)
+function VolumeHeader({ connectionId, volume, scan }: VolumeHeaderProps) {
+  const actions = useVolumeActions(volume, scan !== 'loading')
+  const { status, word } = volumeStatus(volume, scan)
   const { name } = volume
   return (
     <DetailHeader
@@ -184,7 +187,8 @@ function VolumeHeader({
   )
 }
 
-function Facts({ volume }: { readonly volume: Volume }) {
+function Facts({ volume, scan }: Pick<VolumeHeaderProps, 'volume' | 'scan'>) {
+  const nodes = volume.on.length === 0 ? 'no reachable node' : formatPlural(volume.on.length, 'node')
   const source = getVolumeSource(volume)
   return (
     <SummaryBar
@@ -194,10 +198,7 @@ function Facts({ volume }: { readonly volume: Volume }) {
           label: 'Source',
           value: source === null ? 'local disk' : <code className={typography.mono}>{source}</code>,
         },
-        {
-          label: 'On',
-          value: volume.on.length === 0 ? 'no reachable node' : formatPlural(volume.on.length, 'node'),
-        },
+        { label: 'On', value: scan === 'loading' ? 'checking…' : nodes },
         {
           label: 'Mounted by',
           value:

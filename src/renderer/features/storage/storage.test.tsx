@@ -12,7 +12,7 @@ import { suggestVolumeName } from '../../../shared/state/migrationForm.ts'
 import { NewVolumePage } from './NewVolumePage.tsx'
 import { SharesPage } from './SharesPage.tsx'
 import { StoragePage } from './StoragePage.tsx'
-import { volumeStatus, describeVolumeProblem } from './volumeLabels.ts'
+import { getScanState, volumeStatus, describeVolumeProblem } from './volumeLabels.ts'
 
 const on = (node: string, o: string): NodeVolume => ({
   nodeId: node,
@@ -133,6 +133,17 @@ describe('volume labels', () => {
     expect(describeVolumeProblem(volume({ differs: [], drifted: ['password'] }))).toBe(
       'A service specifies a different password, but the volume keeps its original settings',
     )
+  })
+
+  it.each([
+    ['waiting', 'Checking'],
+    ['failed', 'Unknown'],
+    ['read', 'Unused'],
+  ] as const)('depend on whether each node has responded (%s)', (state, word) => {
+    const nodes = [{ nodeId: 'n1', hostname: 'node1', state, error: null }]
+    const scan = getScanState({ nodes, volumes: [], sized: false, ended: state !== 'waiting' })
+    expect(volumeStatus(volume({ differs: [], on: [] }), scan).word).toBe(word)
+    expect(volumeStatus(volume(), scan).word).toBe('Differs')
   })
 
   it('flag a hung or nearly full share', () => {

@@ -1,12 +1,20 @@
 // Status and labels for volumes.
 import { isNearlyFull } from '../../../shared/model/data/networkShare.ts'
-import type { Volume } from '../../../shared/model/data/volume.ts'
+import type { Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
 import { mountOption, shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 
-export function volumeStatus(volume: Volume): LabeledStatus {
+/** `partial` means that the scan has ended, but a node could not be read. */
+export type ScanState = 'loading' | 'partial' | 'complete'
+
+export function getScanState(reading: VolumeInventory | null): ScanState {
+  if (!reading?.ended) return 'loading'
+  return reading.nodes.some(({ state }) => state === 'failed') ? 'partial' : 'complete'
+}
+
+export function volumeStatus(volume: Volume, scan: ScanState = 'complete'): LabeledStatus {
   const { failures, differs, drifted, on, services, space, shareProblem } = volume
   if (shareProblem !== undefined) return { status: 'bad', word: volume.isStale ? 'Stale' : 'No response' }
   if (failures.length > 0) return { status: 'bad', word: 'Mount failed' }
@@ -14,6 +22,8 @@ export function volumeStatus(volume: Volume): LabeledStatus {
   if (differs.length > 0) return { status: 'warn', word: 'Differs' }
   if (drifted.length > 0) return { status: 'warn', word: 'Drifted' }
   if (on.some(({ users }) => users.some(({ running }) => running))) return { status: 'ok', word: 'In use' }
+  if (scan === 'loading') return { status: 'busy', word: 'Checking' }
+  if (scan === 'partial' && on.length === 0) return { status: 'idle', word: 'Unknown' }
   if (services.length > 0) return { status: 'idle', word: on.length === 0 ? 'Not found' : 'Mounted' }
   return { status: 'idle', word: 'Unused' }
 }
