@@ -114,11 +114,10 @@ test('every dialog shows its confirm button at 1024×740, even with Details open
   }
 
   await demo.goTo('nodes')
-  await rowAction(demo, 'Nodes', 'demo-node3', 'Drain…')
-  await dialog.getByRole('checkbox', { name: 'Accept the risk of data loss' }).check()
-  await new ActionDialog(page).confirm('Drain demo-node3')
-  await demo.operations.expectDone('Draining demo-node3', 180_000)
-  await rowAction(demo, 'Nodes', 'demo-node3', 'Activate')
+  await rowAction(demo, 'Nodes', 'demo-node2', 'Drain…')
+  await new ActionDialog(page).confirm('Drain demo-node2')
+  await demo.operations.expectDone('Draining demo-node2', 180_000)
+  await rowAction(demo, 'Nodes', 'demo-node2', 'Activate')
   await check('Activate')
   expect(checked).toBeGreaterThan(60)
 })

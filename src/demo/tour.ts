@@ -12,6 +12,7 @@ export const TOUR_RELEASE = {
   service: 'shop_checkout',
   previousImage: 'registry.example.com/shop/checkout:3.1.4',
   image: 'registry.example.com/shop/checkout:3.2.0',
+  summary: 'checkout: image 3.1.4 → 3.2.0, memory 512 → 256 MiB',
 }
 
 export function runsOutOfMemory({ spec }: DemoTask): boolean {

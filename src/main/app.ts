@@ -324,8 +324,11 @@ export async function createApp(deps: AppDeps): Promise<App> {
       problems: problems.problems,
     }),
   ])
-  const demoRules = openDemoRules(core, isolateDemo(core, features.handlers), (...args) =>
-    seedDemoRevisions(stacks.stacks, ...args),
+  const demoRules = openDemoRules(
+    core,
+    isolateDemo(core, features.handlers),
+    automation.removeSampleRule,
+    (...args) => seedDemoRevisions(stacks.stacks, ...args),
   )
   all.set({
     handlers: features.handlers,

@@ -175,7 +175,14 @@ const tourChanges: Readonly<Record<string, Partial<ServicePlan>>> = {
       }),
     ],
   },
-  shop_search: { replicas: 2, mounts: [mountShopVolume('search-index', '/var/lib/search')] },
+  edge_traefik: { image: 'traefik:v3.2.3' },
+  auth_db: { constraints: ['node.hostname==demo-node4'] },
+  monitoring_prometheus: { constraints: ['node.hostname==demo-node3'] },
+  shop_search: {
+    replicas: 1,
+    constraints: ['node.hostname==demo-node5'],
+    mounts: [mountShopVolume('search-index', '/var/lib/search')],
+  },
 }
 
 export const tourPlans = plans.map((plan) => ({ ...plan, ...tourChanges[`${plan.stack}_${plan.name}`] }))

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { tourPlans } from '../../../demo/seed/demoServices.ts'
 import { contract } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
@@ -75,5 +76,25 @@ test('the demo’s rules, runs and backups are separate from real ones, and are 
   expect(existsSync(folder)).toBe(true)
   await app.close()
   expect(existsSync(folder)).toBe(false)
-  expect(await (await open(false)).rules()).toEqual([])
+  const restarted = await open(false)
+  expect(await restarted.rules()).toEqual([])
+  const audit = await restarted.client.actions.audit({ connectionId, limit: 100 })
+  expect(audit.filter(({ what }) => what === 'rule.remove')).toMatchObject([{ target: samples[0]?.name }])
+}, 120_000)
+
+test('the demo’s stack files have no warnings', async () => {
+  const app = await testApp({ worksInBackground: true })
+  onTestFinished(async () => void (await app.close()))
+  const client = localClient(contract, app.handlers, app.context.caller)
+  const { id: connectionId } = await client.connections.openDemo(undefined)
+  for (const stack of new Set(tourPlans.filter(({ replicas }) => replicas !== 0).map((each) => each.stack))) {
+    const { source } = await client.stacks.export({ connectionId, stack })
+    const { findings } = await client.stacks.plan({ connectionId, stack, source })
+    expect
+      .soft(
+        findings.filter(({ severity }) => severity !== 'note'),
+        stack,
+      )
+      .toEqual([])
+  }
 }, 120_000)

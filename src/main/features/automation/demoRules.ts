@@ -54,6 +54,7 @@ const RUN_TIMEOUT_MS = 60_000
 export function openDemoRules(
   { deps, clusters, self, work, isIsolatedDemo }: Core,
   handlers: Handlers,
+  removeRule: (id: string) => void,
   seedRevisions: (client: Client, connectionId: string, swarmId: string) => Promise<void>,
 ) {
   const client = localClient(contract, handlers, { ...self, user: 'demo' })
@@ -62,8 +63,7 @@ export function openDemoRules(
   let isClosed = false
 
   // Ignore errors, because at startup there are usually no sample rules to remove.
-  const removeAll = () =>
-    Promise.allSettled(SAMPLES.map((each) => client.automation.remove({ id: idOf(each) })))
+  const removeAll = () => Promise.allSettled(SAMPLES.map(async (each) => removeRule(idOf(each))))
 
   const create = async (connectionId: string): Promise<void> => {
     await clusters.get(connectionId).feed.synced(work.signal)

@@ -180,6 +180,8 @@ export function createAutomationFeature(
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
     allRules: (connectionId: string) => ruleStore.rules(connectionId).map(({ rule }) => rule),
+    /** Writes no audit entry. */
+    removeSampleRule: (id: string) => automation.rules.remove(id),
     countEnabled: (connectionId: string) =>
       ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
     /** Called at shutdown before operations are canceled, so that running rules are recorded as interrupted. */
