@@ -70,11 +70,16 @@ export class StackScreen {
     await expect(this.summary).toBeVisible()
   }
 
-  /** Finds a changed object in the deployment plan by name, such as the service `web`. A click shows its fields. */
+  /** Finds a changed object in the deployment plan by name, such as the service `web`. */
   item(name: string): Locator {
     return this.#screen.main
       .getByRole('region', { name: 'Changes', exact: true })
       .getByRole('button', { name: new RegExp(`^\\w+ \\w+ ${name}\\b`) })
+  }
+
+  /** Shows an object's fields. A plan's only change is expanded already. */
+  async expand(name: string): Promise<void> {
+    if ((await this.item(name).getAttribute('aria-expanded')) === 'false') await this.item(name).click()
   }
 
   async showUnchanged(): Promise<void> {

@@ -98,8 +98,9 @@ test('the demo shows the main jobs, and contacts nothing', async ({ desktop, swa
   await test.step('a rollback', async () => {
     const stack = new StackScreen(demo)
     await demo.goTo('stacks/shop/history')
-    await expect(stack.revision(3)).toBeVisible()
+    await expect(stack.revision(3)).toContainText('checkout: memory 256 → 512 MiB')
     await stack.revision(1).getByRole('link', { name: 'Roll back to 1…' }).click()
+    await expect(stack.field('shop_checkout', 'image')).toContainText('3.1.4')
     await demo.button('Roll back to revision 1').click()
     await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 90_000 })
     await demo.goTo('services/shop_checkout')
@@ -139,4 +140,25 @@ test('the demo shows the main jobs, and contacts nothing', async ({ desktop, swa
     )
   })
   server.close()
+})
+
+test('a rollback alone ends the problem, also in a zoomed window', async ({ swarmdeck }) => {
+  const page = await swarmdeck.open()
+  const demo = await new Welcome(page).openDemo()
+  const stack = new StackScreen(demo)
+  await expect(demo.button(/^Raise/)).toBeVisible()
+  // A window of 1360 pixels at 207%.
+  await page.setViewportSize({ width: 657, height: 420 })
+  await demo.goTo('stacks/shop/history')
+  await stack
+    .revision(1)
+    .getByRole('rowheader')
+    .evaluate((cell) => cell.scrollIntoView())
+  const rollBack = stack.revision(1).getByRole('link', { name: 'Roll back to 1…' })
+  await expect(rollBack).toBeInViewport({ ratio: 0.9 })
+  await rollBack.click()
+  await demo.button('Roll back to revision 1').click()
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 90_000 })
+  await demo.goTo('overview')
+  await expect(demo.title).toHaveText('No problems')
 })

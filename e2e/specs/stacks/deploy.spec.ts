@@ -80,7 +80,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await stack.write(file('2.0', withCache).replace('replicas: 2', 'replicas: 3'))
   await stack.expectValid()
   await stack.plan()
-  await stack.item('web').click()
+  await stack.expand('web')
   await expect(stack.field('shop_web', 'image')).toContainText('2.0')
   await expect(stack.field('shop_web', 'replicas')).toContainText('3')
   await stack.showUnchanged()
@@ -93,7 +93,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await docker('node1', 'service', 'scale', '--detach', 'shop_web=1')
   await screen.goTo('stacks/shop')
   await screen.main.getByRole('link', { name: 'Review and deploy' }).click()
-  await stack.item('web').click()
+  await stack.expand('web')
   await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
 
   // Rolling back to the first revision shows a plan first.
@@ -106,7 +106,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await comparison.getByText('Changes made').click()
   await expect(comparison.getByRole('row').filter({ hasText: 'data' })).toContainText('Create')
   await stack.revision(1).getByRole('link', { name: 'Roll back to 1…' }).click()
-  await stack.item('web').click()
+  await stack.expand('web')
   await expect(stack.field('shop_web', 'image')).toContainText('1.0')
   await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
   await stack.showUnchanged()

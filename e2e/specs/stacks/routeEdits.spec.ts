@@ -28,7 +28,7 @@ test('the deployment plan points to Traefik mistakes and fixes them', async ({ d
     await demo.button(`${edit}: blog_web`).click()
     await expect(demo.button(`${edit}: blog_web`)).toBeHidden()
   }
-  await stack.item('web').click()
-  await expect(demo.page.getByText('deploy.labels.traefik.docker.network')).toBeVisible()
+  await stack.expand('web')
+  await expect(demo.page.getByText('deploy.labels.traefik.swarm.network')).toBeVisible()
   await expect(findings).toHaveCount(0)
 })

@@ -5,6 +5,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { stableStringify, withPath } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
+import { getFieldLabel } from '../../../shared/services/describeFields.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 import { serviceChange, type ServiceChange } from '../../../shared/services/serviceChange.ts'
 import {
   readMounts,
@@ -158,7 +160,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   return {
     subject: service.name,
     title: `Update ${service.name}?`,
-    intro: `${formatList(fields.map(({ name }) => name))} will change. ${restarts}${time === '' ? '' : `; ${time}`}.`,
+    intro: `${capitalize(formatList(fields.map(({ name }) => getFieldLabel(name))))} will change. ${restarts}${time === '' ? '' : `; ${time}`}.`,
     consequences: [
       ...(logNode === undefined
         ? []

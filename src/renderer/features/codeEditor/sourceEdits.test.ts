@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { problem, source } from '../../../testing/renderer/stackFixtures.ts'
+import { problem, source } from '../../../testing/stacks/stackFixtures.ts'
 import { findNextProblem, formatProblemCounts, sortProblems } from '../stacks/editor/problemOrder.ts'
 import { readFiles, sourceOfFiles } from '../stacks/editor/readFiles.ts'
 import {

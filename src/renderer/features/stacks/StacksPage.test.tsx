@@ -8,7 +8,7 @@ import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
 import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
-import { source } from '../../../testing/renderer/stackFixtures.ts'
+import { source } from '../../../testing/stacks/stackFixtures.ts'
 import { StacksPage } from './StacksPage.tsx'
 
 it('lists drafts and removed stacks, with links to view the history and deploy again', async () => {

@@ -336,6 +336,8 @@ export const planFinding = z.object({
   newName: newObjectName.optional(),
   /** Set if the problem can be fixed by removing these published ports from the stack files. */
   unpublish: servicePorts.optional(),
+  /** True if the service has this problem already, and the deploy does not change the service. */
+  isUnrelated: z.boolean().optional(),
   /** The service label at fault, or the start of its key. */
   label: z.string().optional(),
   /** Set if the problem can be fixed by this edit of the service in the stack files. */
@@ -427,6 +429,8 @@ export const stackRevision = z.object({
   created: z.number().int(),
   updated: z.number().int(),
   removed: z.number().int(),
+  /** For example, `checkout: memory 256 → 512 MiB`. Absent if only the counts are known. */
+  summary: z.string().optional(),
   /** The repository and commit that the revision's files came from. */
   git: stackSource.shape.git,
 })

@@ -12,6 +12,7 @@ import type { PendingPlan, DesiredObject } from '../plan/pendingPlans.ts'
 import { stableStringify, textOf } from '../../../../shared/util/json.ts'
 import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StoredRevision, NewRevision, Outcome } from '../revisions/revisionTable.ts'
+import { describeChanges } from '../revisions/describeChanges.ts'
 import { withoutSecrets } from '../revisions/stripSecretsFromFiles.ts'
 import { createFingerprint } from '../revisions/secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from '../stackTools.ts'
@@ -157,6 +158,7 @@ export function toRevisionDocument(pending: PendingPlan): NewRevision['document'
     created: count('create'),
     updated: count('update', 'replace'),
     removed: count('remove'),
+    summary: describeChanges(plan.stack, plan.items),
   }
 }
 

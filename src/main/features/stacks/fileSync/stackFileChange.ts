@@ -2,7 +2,7 @@
 // formatting are preserved.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
 import { AppError } from '../../../../shared/errors.ts'
-import { getPath, listOf, textOf as stringOf } from '../../../../shared/util/json.ts'
+import { getPath, listOf, textOf as stringOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { readSpecPairs } from '../../../../shared/services/serviceSettings.ts'
@@ -41,6 +41,7 @@ import {
   type Fields,
 } from '../../services/index.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
+import { describeChanges } from '../revisions/describeChanges.ts'
 import { withLatestRequest } from '../plan/keepRotatedSecrets.ts'
 import { isApplied } from '../revisions/appliedRevision.ts'
 import { getRevisionSource } from '../revisions/planRollback.ts'
@@ -163,11 +164,10 @@ function editNewestRevision(stacks: Stacks, saved: SavedStack, specs: SpecPair):
   return { ...saved, ...applyChangeToFile(getSavedSource(from, stacks), saved.live, specs), from }
 }
 
-export const digestSpec = (
-  spec: Readonly<Record<string, unknown>>,
-  { networks }: LiveStack,
-): ServiceDigests =>
-  digestsOf(serviceFields(canonicalizeSpec(spec, new Map(networks.map(({ Id, Name }) => [Id, Name])))))
+export const digestSpec = (spec: Json, live: LiveStack): ServiceDigests => digestsOf(toFields(spec, live))
+
+const toFields = (spec: Json, { networks }: LiveStack): Fields =>
+  serviceFields(canonicalizeSpec(spec, new Map(networks.map(({ Id, Name }) => [Id, Name]))))
 
 export type ServiceDigests = FieldDigests[string]
 
@@ -229,17 +229,19 @@ export async function saveChangedFile(
   const { digests, images } = change.from.document
   const next = digestSpec(after, change.live)
   const fields = findChangedFields(digestSpec(before, change.live), next)
+  const diff = diffFields(toFields(before, change.live), toFields(after, change.live), undefined)
   return saveRevision(change, tools, {
     digests: { ...digests, [after.Name]: copyDigests(fields, next, digests[after.Name]) },
     images: { ...images, [after.Name]: imageOf(after) },
     updated: 1,
+    summary: describeChanges(change.stack, [{ kind: 'service', verb: 'update', name: after.Name, ...diff }]),
   })
 }
 
 export async function saveRevision(
   { from: { document, revision }, swarmId, live, env, path, after: text, isRestore }: PreparedChange,
   { stacks, caller, connection, replicaJournal, onOperationEnd }: StackActionTools,
-  services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
+  services: Pick<RevisionDocument, 'digests' | 'images' | 'updated' | 'summary'>,
 ): Promise<Required<StackFileResult>> {
   const { files } = withFileText(document.source, path, text)
   const source = isRestore
@@ -253,6 +255,7 @@ export async function saveRevision(
       document: {
         ...document,
         ...services,
+        summary: services.summary,
         source: { ...source, files },
         variables: Object.keys(env),
         replaces: isRestore ? null : revision.id,

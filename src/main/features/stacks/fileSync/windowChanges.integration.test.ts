@@ -1,6 +1,8 @@
 // A change from the window reaches the stack's file, or its result says that it did not.
 import { beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { MIB } from '../../../../shared/util/unitSizes.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
 import { deployFromWindow, startDemoShop } from '../../../../testing/settled/templateFixture.ts'
@@ -62,4 +64,53 @@ test('the result reports a change that the file cannot take, but not its undo', 
     await adviceOf({ kind: 'service.unpin', pins: [{ service, node }], acceptDataLoss: true }),
   ).toMatchObject(stale)
   expect(await adviceOf({ kind: 'service.remove', service })).toMatchObject(stale)
+})
+
+test('the history names each change, but not the value of a variable', async () => {
+  const deck = await startDemoShop('desktop')
+  for (const change of [
+    { field: 'limits.memoryBytes', to: 256 * MIB },
+    { field: 'limits.memoryBytes', to: 512 * MIB },
+    { field: 'env', name: 'GREETING', to: 'hello' },
+    { field: 'env', name: 'GREETING', to: 'goodbye' },
+  ] as const)
+    await runToSuccess(deck, { kind: 'service.edit', service: 'shop_web', changes: [change] })
+  const revisions = await clientOf(deck).stacks.revisions({ connectionId: deck.connectionId, stack: 'shop' })
+  expect(revisions.map(({ summary }) => summary)).toEqual([
+    'web: variable GREETING',
+    'web: variable GREETING added',
+    'web: memory 256 → 512 MiB',
+    'web: memory not set → 256 MiB',
+    expect.stringContaining('web created'),
+  ])
+})
+
+test('a plan marks an existing problem as unrelated, unless its service changes', async () => {
+  const deck = await startDemoShop('desktop')
+  const toSource = (image: string): StackSource => {
+    const text = JSON.stringify({
+      services: { web: { image, volumes: ['data:/data'], deploy: { replicas: 2 } } },
+      volumes: { data: {} },
+    })
+    return {
+      files: [{ path: 'stack.yml', text, encoding: 'utf8' }],
+      compose: ['stack.yml'],
+      env: {},
+      profiles: [],
+    }
+  }
+  await deployFromWindow(deck, 'blog', toSource('nginx:1.27'))
+  for (const [image, expected] of [
+    ['nginx:1.27', true],
+    ['nginx:1.28', undefined],
+  ] as const) {
+    const { findings } = await clientOf(deck).stacks.plan({
+      connectionId: deck.connectionId,
+      stack: 'blog',
+      source: toSource(image),
+    })
+    expect(findings.filter(({ code }) => code === 'plan.dataStays').map((each) => each.isUnrelated)).toEqual([
+      expected,
+    ])
+  }
 })

@@ -273,6 +273,12 @@ export async function createDeployPlan(
     ],
   })
   const { dataRisks, outageRisks } = listRisks(problems)
+  const unchanged = new Set(services.items.flatMap(({ name, verb }) => (verb === 'leave' ? name : [])))
+  // Only for checks whose result cannot be caused by a change to another service.
+  const markUnrelated = (each: PlanFinding): PlanFinding =>
+    (each.kind ?? 'service') === 'service' && unchanged.has(each.item ?? '')
+      ? { ...each, isUnrelated: true }
+      : each
   const findings: PlanFinding[] = [
     ...findNetworkConflicts(requests, {
       stack,
@@ -290,7 +296,8 @@ export async function createDeployPlan(
     ...networks.findings,
     ...secrets.findings,
     ...configs.findings,
-    ...toPlanFindings([...problems, ...existingProblems]),
+    ...toPlanFindings(problems),
+    ...toPlanFindings(existingProblems).map(markUnrelated),
     ...findPortCycles(desiredServices),
     ...findOrderProblems(desiredServices),
     ...services.findings,
@@ -306,10 +313,10 @@ export async function createDeployPlan(
     ...findKeptCredentials(services.desired),
     ...findKeptImages(services.desired),
     ...passwords.findings,
-    ...findCronjobLabels(desiredServices, state),
-    ...volumePlan.findings.filter(
-      ({ relocate }) => !relocate || !problems.some((each) => each.relocate?.name === relocate.name),
-    ),
+    ...findCronjobLabels(desiredServices, state).map(markUnrelated),
+    ...volumePlan.findings
+      .map(markUnrelated)
+      .filter(({ relocate }) => !relocate || !problems.some((each) => each.relocate?.name === relocate.name)),
     ...(rollbackTarget === undefined
       ? []
       : findMovedTags(rollbackTarget, requests.services, withBuilds.digests)),

@@ -23,9 +23,9 @@ export async function seedDemoRevisions(
       edit: (text: string) =>
         text.replace(image, previousImage).replace(/(?<key>limits:\s+memory: )256/, '$<key>512'),
     },
-    { who: 'mia', daysAgo: 5, edit: (text: string) => text },
+    { who: 'mia', daysAgo: 5, edit: (text: string) => text, summary: TOUR_RELEASE.summary },
   ]
-  for (const [index, { who, daysAgo, edit }] of deploys.entries()) {
+  for (const [index, { who, daysAgo, edit, summary }] of deploys.entries()) {
     const files = source.files.map((file) => ({
       ...file,
       text: edit(file.text),
@@ -37,7 +37,7 @@ export async function seedDemoRevisions(
     const revision = { id: randomUUID(), stack, number: index + 1, at, who, author: who, ...counts }
     revisions.adopt(swarmId, {
       revision: { ...revision, via: 'desktop', outcome: 'converged', detail: '', git: source.git },
-      document: { ...toRevisionDocument(pending), plan: null, ...counts },
+      document: { ...toRevisionDocument(pending), plan: null, summary, ...counts },
     })
   }
 }

@@ -10,6 +10,7 @@ import {
 } from '../../../../shared/model/swarm/stack.ts'
 import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
 import { writeDurably, withStoreErrors } from '../../../core/store/database.ts'
+import { describeChanges } from './describeChanges.ts'
 import { mergeHistories } from './mergeHistories.ts'
 
 export const revisionDocument = z.object({
@@ -33,6 +34,8 @@ export const revisionDocument = z.object({
   created: z.number().int(),
   updated: z.number().int(),
   removed: z.number().int(),
+  /** Older releases did not record it. */
+  summary: stackRevision.shape.summary,
 })
 export type RevisionDocument = z.infer<typeof revisionDocument>
 /** `program` identifies the Swarmdeck process that ran the deploy. Older releases did not record it. */
@@ -130,6 +133,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       created,
       updated,
       removed,
+      summary: stored.summary ?? describeChanges(rest.stack, stored.plan?.items ?? []),
       git: source.git,
       author: author ?? rest.who,
       commit: source.git?.commit ?? commit,

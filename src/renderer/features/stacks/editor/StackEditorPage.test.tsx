@@ -11,7 +11,7 @@ import {
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
+import { check, plan, problem, revision, source } from '../../../../testing/stacks/stackFixtures.ts'
 import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
 import { DeployPage } from '../../deploy/DeployPage.tsx'
 import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'

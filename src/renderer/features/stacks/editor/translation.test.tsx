@@ -13,7 +13,7 @@ import {
   renderCluster,
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
-import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
+import { check, plan, problem, revision, source } from '../../../../testing/stacks/stackFixtures.ts'
 import { findSourceFile, withText } from '../../codeEditor/sourceEdits.ts'
 import { DeployPage } from '../../deploy/DeployPage.tsx'
 import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'

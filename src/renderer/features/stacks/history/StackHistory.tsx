@@ -67,7 +67,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
   const [pair, setPair] = useState<{ readonly left: string; readonly right: string } | null>(null)
   return (
     <div className={classes.history}>
-      <div className={classes.scroll}>
+      <div className={`${classes.scroll} ${classes.revisions}`}>
         <SimpleTable
           label={`Revisions of ${stack}`}
           rows={revisions}
@@ -84,10 +84,11 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
             },
             {
               label: 'Changes',
+              className: classes.changes,
               render: (revision) => (
                 <>
-                  {formatRevisionCounts(revision)}
-                  {revision.detail !== '' && <span className={typography.note}> {revision.detail}</span>}
+                  {revision.summary ?? formatRevisionCounts(revision)}
+                  {revision.detail !== '' && <div className={typography.note}> {revision.detail}</div>}
                 </>
               ),
             },

@@ -49,6 +49,7 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
               key={itemKey(item)}
               stack={plan.stack}
               item={item}
+              isOnlyChange={item.verb !== 'leave' && plan.items.length - unchanged === 1}
               cannotStart={item.kind === 'service' && failing.has(item.name)}
             />
           ))}
@@ -73,11 +74,12 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
 interface ItemRowProps {
   readonly stack: string
   readonly item: PlanItem
+  readonly isOnlyChange: boolean
   readonly cannotStart: boolean
 }
 
-function ItemRow({ stack, item, cannotStart }: ItemRowProps) {
-  const [isOpen, setOpen] = useState(false)
+function ItemRow({ stack, item, isOnlyChange, cannotStart }: ItemRowProps) {
+  const [isOpen = isOnlyChange, setOpen] = useState<boolean>()
   const Chevron = isOpen ? IconChevronDown : IconChevronRight
   const { word } = getVerbLabel(item.verb)
   const summary = describeItem(item)

@@ -12,7 +12,7 @@ import {
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
-import { field, item, plan, problem, source } from '../../../../testing/renderer/stackFixtures.ts'
+import { field, item, plan, problem, source } from '../../../../testing/stacks/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
 const defaultInput = { source: source() }
@@ -66,8 +66,6 @@ describe('a plan', () => {
     expect(await screen.findByRole('status', { name: 'Plan summary' })).toHaveTextContent(
       '1 service will change, 6 tasks will restart.',
     )
-    expect(screen.queryByRole('table')).toBeNull()
-    await userEvent.click(screen.getByRole('button', { name: /^Update service web/ }))
     const rows = within(screen.getByRole('region', { name: 'shop_web' }))
       .getAllByRole('row')
       .slice(1)
@@ -85,6 +83,26 @@ describe('a plan', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
+  it('folds several changes, and the warnings about unchanged services', async () => {
+    const warning = { severity: 'warning', code: '', hint: '', item: 'shop_db', place: null } as const
+    renderPlan(
+      stubPlan({
+        items: [item(), item({ name: 'shop_api' })],
+        findings: [
+          { ...warning, message: 'Old.', isUnrelated: true },
+          { ...warning, message: 'New.' },
+          { ...warning, message: 'Cannot start.', code: 'plan.noNodeFits', isUnrelated: true },
+        ],
+      }),
+    )
+    expect(await screen.findByText('Old.')).not.toBeVisible()
+    expect(screen.getByText('New.')).toBeVisible()
+    expect(screen.getByText('Cannot start.')).toBeVisible()
+    expect(screen.queryByRole('table')).toBeNull()
+    await userEvent.click(screen.getByRole('button', { name: /^Update service web/ }))
+    expect(screen.getByRole('table')).toBeVisible()
+  })
+
   it('starts with the service that cannot start, and changes the confirm button', async () => {
     const warning = { severity: 'warning', hint: '', item: 'shop_web', place: null } as const
     renderPlan(
@@ -99,7 +117,6 @@ describe('a plan', () => {
       }),
     )
     expect(await screen.findByRole('button', { name: 'Deploy shop anyway' })).toBeVisible()
-    await userEvent.click(screen.getByRole('button', { name: /^Create service web/ }))
     expect(screen.getByRole('main')).toHaveTextContent(/No image.*No mesh.*Create service web.*nginx:1.27/)
     expect(screen.getByRole('main')).not.toHaveTextContent(/will start|not set|Now/)
   })

@@ -3,7 +3,7 @@ import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { z } from 'zod'
-import { preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
+import { getFindingTone, preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
 import { readProjectRecord, UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { isPlanChanged } from '../../../../shared/state/deployTurn.ts'
@@ -138,6 +138,8 @@ export function PlanStep(props: PlanStepProps) {
   const findings = plan?.findings ?? []
   const isHarmful = plan?.blocked === false && (consent.risks.length > 0 || findings.some(preventsStart))
   const removes = plan?.items.some(({ verb }) => verb === 'remove') === true
+  const hasChanges = plan?.items.some(({ verb }) => verb !== 'leave')
+  const folded = findings.filter((each) => hasChanges && each.isUnrelated && getFindingTone(each) === 'warn')
   const findingProps = { files, stack, onShow }
   const notInFile = findings.find(({ code }) => code === 'plan.notInFile')
   const hasExtraServices = removes || notInFile !== undefined
@@ -178,7 +180,7 @@ export function PlanStep(props: PlanStepProps) {
           <>
             <PlanFindings
               title="Before you deploy"
-              findings={findings.filter(isProminent)}
+              findings={findings.filter((each) => isProminent(each) && !folded.includes(each))}
               onKeepImages={() => {
                 run.reset()
                 setChoices({ ...choices, keepImages: true })
@@ -191,6 +193,11 @@ export function PlanStep(props: PlanStepProps) {
               onChange={(changed) => props.onStorageNodes?.({ ...props.storageNodes, ...changed })}
             />
             <PlanItems plan={plan} />
+            {folded.length > 0 && (
+              <Details label="Warnings about unchanged services">
+                <PlanFindings title="Warnings" findings={folded} {...findingProps} />
+              </Details>
+            )}
           </>
         )}
         {hasExtraServices && pruneCheckbox}

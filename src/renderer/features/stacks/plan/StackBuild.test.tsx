@@ -10,7 +10,7 @@ import {
   renderCluster,
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
-import { plan, source } from '../../../../testing/renderer/stackFixtures.ts'
+import { plan, source } from '../../../../testing/stacks/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
 const record = (origin: string) => `x-swarmdeck: { origin: ${origin}, builds: { web: { context: . } } }\n`

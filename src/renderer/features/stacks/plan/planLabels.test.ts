@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { field, item } from '../../../../testing/renderer/stackFixtures.ts'
+import { field, item } from '../../../../testing/stacks/stackFixtures.ts'
 import { diffWords } from './wordDiff.ts'
 import { describeItem } from './planLabels.ts'
 
@@ -14,7 +14,7 @@ it.each([
   ],
   [
     { fields: ['a', 'b', 'c', 'd', 'e'].map((name) => field({ name })) },
-    'restarts 6 tasks · a, b, c and 2 more',
+    'restarts 6 tasks · a, b, c, and 2 more',
   ],
   [{ fields: [], note: 'Jobs run again on every deploy' }, 'Jobs run again on every deploy'],
   [{ verb: 'create' as const, fields: [field({ now: null, after: 'web:1@sha256:0a' })] }, '6 tasks · web:1'],

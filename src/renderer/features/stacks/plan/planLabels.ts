@@ -1,7 +1,8 @@
 // Labels for the items of a plan.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { PlanField, PlanItem } from '../../../../shared/model/swarm/stack.ts'
-import { formatPlural, imageParts } from '../../../ui/format.ts'
+import { describeFields } from '../../../../shared/services/describeFields.ts'
+import { formatPlural } from '../../../ui/format.ts'
 import type { Status } from '../../../ui/status/status.ts'
 
 export interface VerbLabel {
@@ -34,8 +35,6 @@ export const nameInFile = (stack: string, name: string): string =>
 export const changedFields = (item: PlanItem): readonly PlanField[] =>
   item.fields.filter((field) => field.now !== field.after)
 
-const MAX_FIELDS_NAMED = 3
-
 /** The line that describes an object, such as `restarts 6 tasks · image 1.2 → 1.3, ports`. */
 export function describeItem(item: PlanItem): string {
   const { verb, kind, tasks, restarts } = item
@@ -45,11 +44,9 @@ export function describeItem(item: PlanItem): string {
     case 'update':
     case 'replace': {
       if (fields.length === 0) return item.note
-      const names = fields.slice(0, MAX_FIELDS_NAMED).map(describeField)
-      const more = fields.length > names.length ? ` and ${fields.length - names.length} more` : ''
       const effect =
         tasks === 0 ? 'no restart' : `${restarts ? 'restarts' : 'starts'} ${formatPlural(tasks, 'task')}`
-      return `${kind === 'service' ? `${effect} · ` : ''}${names.join(', ')}${more}`
+      return `${kind === 'service' ? `${effect} · ` : ''}${describeFields(fields)}`
     }
     case 'create': {
       if (kind !== 'service') return ''
@@ -63,18 +60,6 @@ export function describeItem(item: PlanItem): string {
     default:
       return assertNever(verb)
   }
-}
-
-/** Names a field. The image tag and the replica count are short enough to show. */
-function describeField({ name, now, after }: PlanField): string {
-  if (now === null || after === null) return name
-  if (name === 'replicas') return `replicas ${now} → ${after}`
-  if (name !== 'image') return name
-  const [oldImage, newImage] = [imageParts(now), imageParts(after)]
-  if (oldImage.name !== newImage.name) return `image ${oldImage.name} → ${newImage.name}`
-  return oldImage.tag === newImage.tag
-    ? name
-    : `image ${oldImage.tag || 'latest'} → ${newImage.tag || 'latest'}`
 }
 
 /** For example, `differs on node4` or `on 2 nodes`. */
