@@ -70,6 +70,10 @@ if (part !== 'up') await wine('node', 'src', 'scripts/run.mjs', 'test/test')
 if (part !== 'test') {
   await installMissing(labPackages)
   const lab = await freshLab({ hosts: 1, managers: 1 })
-  await testUp(lab).finally(() => lab.down())
+  try {
+    await testUp(lab)
+  } finally {
+    await lab.down()
+  }
   console.log('ok   swarmdeck up')
 }
