@@ -12,10 +12,7 @@ export const checkWindowsPaths = forEachService(({ name, after }, { nodes }) => 
   if (path === undefined || replicaCount(after) === 0) return null
   const eligible = findEligibleNodes(name, after, [...nodes.values()])
   // Docker Desktop translates the paths of its computer.
-  if (
-    eligible.length === 0 ||
-    eligible.some((node) => node.os !== 'linux' || isDesktopNode(node))
-  )
+  if (eligible.length === 0 || eligible.some((node) => node.os !== 'linux' || isDesktopNode(node)))
     return null
   const message = `${name} mounts the Windows path ${path}, so it cannot start on Linux nodes.`
   const hint =
