@@ -89,6 +89,8 @@ export function ImageSection({ form, image }: ImageSectionProps) {
 }
 
 function ImageRows({ form, children }: SectionProps & { readonly children?: ReactNode }) {
+  // An image update sends the credentials anyway, if the registry accepts them.
+  const sendLabel = `${useFormPage().isNew ? 'Send' : 'Always send'} registry credentials`
   return (
     <>
       <FieldRow label="Image" path="image">
@@ -111,8 +113,8 @@ function ImageRows({ form, children }: SectionProps & { readonly children?: Reac
         {(id) => (
           <Switch
             id={id}
-            aria-label="Send registry credentials"
-            label="Send registry credentials"
+            aria-label={sendLabel}
+            label={sendLabel}
             {...form.getInputProps('withRegistryAuth', { type: 'checkbox' })}
           />
         )}
