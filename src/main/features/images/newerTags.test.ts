@@ -264,6 +264,17 @@ describe('the registry client', () => {
     expect(sent).toHaveLength(1)
   })
 
+  it.each([
+    [429, 'registry.unreachable'],
+    [503, 'registry.unreachable'],
+    [401, 'registry.refused'],
+  ])('reports status %i from the token server as %s', async (status, code) => {
+    const reader = readerWith(({ host }) =>
+      host === 'auth.test' ? new Response('', { status }) : challenge('https://auth.test/token'),
+    )
+    await expect(reader.tags(repository, login, never)).rejects.toMatchObject({ code })
+  })
+
   it('distinguishes denied access from an unavailable registry', async () => {
     const refusing = readerWith(() => challenge('https://auth.test/token'))
     await expect(refusing.tags(repository, null, never)).rejects.toMatchObject({

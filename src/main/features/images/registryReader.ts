@@ -78,7 +78,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
         let response = await request()
         const challenge = response.headers.get('www-authenticate') ?? ''
         if (response.status === 401 && challenge !== '') {
-          authHeader = await authorize(challenge, path, credentials, send)
+          authHeader = await authorize(challenge, { registry, path }, credentials, send)
           response = await request()
         }
         if (response.ok) return response
@@ -155,7 +155,7 @@ function addressOf({ registry, path }: Repository): string {
 /** Builds the Authorization header (Bearer or Basic) that the registry's WWW-Authenticate challenge requests. */
 async function authorize(
   challenge: string,
-  path: string,
+  { registry, path }: Repository,
   credentials: RegistryAuthConfig | null,
   send: (url: URL, init: RequestInit) => Promise<Response>,
 ): Promise<string> {
@@ -187,6 +187,12 @@ async function authorize(
     : await send(new URL(`?${new URLSearchParams([...url.searchParams, ...tokenParams])}`, url), {
         headers: basic === null ? {} : { authorization: basic },
       })
+  if (response.status === 429 || response.status >= 500)
+    throw new AppError(
+      'registry.unreachable',
+      `The token server of ${registry} responded with HTTP status ${response.status}.`,
+      { hint: 'Try again later.' },
+    )
   if (!response.ok) return ''
   const { token, access_token: accessToken } = tokenResponse.parse(await response.json())
   return `Bearer ${token ?? accessToken ?? ''}`
