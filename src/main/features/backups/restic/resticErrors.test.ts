@@ -39,6 +39,15 @@ test.each([
   expect(JSON.stringify(error.toData())).not.toMatch(/payroll|192\.0/)
 })
 
+test.each([
+  ['Cannot download file, download bandwidth or transaction (Class B) cap exceeded.', 'daily download'],
+  ['Cannot upload files, storage cap exceeded.', 'storage cap'],
+  ['User: arn:aws:iam::1:user/ana is not authorized to perform: s3:ListBucket', 'denied a request'],
+])('reports “%s” instead of the errors that follow from it', (reason, expected) => {
+  const stderr = `${item(reason)}\n${item('lchown /volume/payroll: no such file or directory')}`
+  expect(toResticError({ code: 1, stderr }, { destination: 's3', node: 'node1' }).message).toContain(expected)
+})
+
 test('gives up after 45 seconds of retries, unless one of them succeeds', () => {
   let now = 0
   const isHopeless = createRetryLimit(() => now)

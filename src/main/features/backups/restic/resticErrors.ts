@@ -2,6 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { describeFileFailure } from '../../storage/index.ts'
 import { unreadableError } from '../readErrors.ts'
+import { describeUsageCap } from '../storage/usageCap.ts'
 
 export interface ResticFailure {
   /** Null if Swarmdeck stopped restic because its retries kept failing. */
@@ -20,8 +21,9 @@ const EXIT_LOCKED = 11
 const EXIT_NO_KEY = 12
 const EXIT_KILLED = 137
 
-const FULL = /StorageFull|QuotaExceeded|Insufficient ?Storage|storage cap exceeded|minimum free drive/i
-const DENIED = /Access ?Denied|403 Forbidden|InvalidAccessKeyId|SignatureDoesNotMatch|request signature/i
+const FULL = /StorageFull|QuotaExceeded|Insufficient ?Storage|minimum free drive/i
+const DENIED =
+  /Access ?Denied|not authorized to perform|403 Forbidden|InvalidAccessKeyId|SignatureDoesNotMatch|request signature/i
 const CLOCK = /RequestTimeTooSkewed|difference between the request time/i
 const UNTRUSTED = /x509: /
 const UNREACHABLE = /dial tcp|read tcp|write tcp|TLS handshake timeout|Internal ?Error|Service ?Unavailable/i
@@ -57,6 +59,9 @@ export function toResticError({ code, stderr }: ResticFailure, { destination, no
       'Try again later. The lock of a process that has ended expires after 30 minutes.',
     )
   if (code === EXIT_UNREADABLE_FILES) return unreadableError(`on ${node}`, stderr.split('\n'))
+  const cap = describeUsageCap(stderr, destination)
+  if (cap?.isStorage) return new AppError('backup.destinationFull', cap.message, { hint: cap.hint })
+  if (cap !== null) return refused(cap.message, cap.hint)
   if (code === EXIT_NO_REPOSITORY)
     return new AppError('backup.notFound', `The backup’s repository is no longer at ${destination}.`)
   if (code === EXIT_KILLED)
@@ -70,10 +75,11 @@ export function toResticError({ code, stderr }: ResticFailure, { destination, no
       `The clocks of ${node} and ${destination} differ too much.`,
       `Correct the clock on ${node}.`,
     )
+  // restic starts with a HEAD request. Its response has no message, so a cap looks like any other denial.
   if (DENIED.test(stderr))
     return refused(
       `${destination} denied a request from ${node}.`,
-      'The access key needs to list, read, write and delete, also from the nodes’ addresses.',
+      'The access key needs to list, read, write and delete, also from the nodes’ addresses. On Backblaze B2, also check the account’s daily caps.',
     )
   if (UNTRUSTED.test(stderr))
     return refused(

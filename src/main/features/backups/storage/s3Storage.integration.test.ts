@@ -74,11 +74,17 @@ test.each([
   [403, 'AccessDenied'],
 ])("reports the server's message for %i %s, without the access key", async (status, code) => {
   const { bucket, place } = await open()
-  bucket.failures.push(s3Error(status, code, 'Storage cap exceeded for AKID'))
+  bucket.failures.push(s3Error(status, code, 'Uploads are disabled for AKID'))
   await expect(place.write('a/b', small(), signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
-    message: expect.stringMatching(/Storage cap exceeded for (?!AKID)/),
+    message: expect.stringMatching(/Uploads are disabled for (?!AKID)/),
   })
+})
+
+test('reports a storage cap without blaming the access key', async () => {
+  const { bucket, place } = await open()
+  bucket.failures.push(s3Error(403, 'AccessDenied', 'Cannot upload files, storage cap exceeded.'))
+  await expect(place.write('a/b', small(), signal)).rejects.toThrow('has reached its storage cap')
 })
 
 const location = { kind: 's3', region: 'us-east-1', bucket: 'b1', folder: '', accessKey: 'AKID' } as const
@@ -108,6 +114,15 @@ test.each([
   const error = { field, message: expect.stringContaining(message) }
   await expect(place.write('a/b', small(), signal)).rejects.toMatchObject(error)
   await expect(place.list('a', signal)).rejects.toMatchObject(error)
+})
+
+test.each([
+  ['https://b1.s3.example', 'NoSuchKey', 'place.url'],
+  ['https://b10.s3.example', 'NoSuchBucket', 'place.bucket'],
+])('if %s responds to a listing with %s, reports at %s', async (url, code, field) => {
+  const send = async () => new Response(String(s3Error(404, code).body), { status: 404 })
+  const place = createS3Storage({ ...location, url }, 'secret', { send, maxAttempts: 1 })
+  await expect(place.list('a', signal)).rejects.toMatchObject({ field })
 })
 
 test.each([

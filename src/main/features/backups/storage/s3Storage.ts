@@ -8,6 +8,7 @@ import { MIB } from '../../../../shared/util/unitSizes.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
+import { describeUsageCap } from './usageCap.ts'
 import { retry } from '../../../core/jobs/waitUntil.ts'
 
 type Bucket = Extract<BackupLocation, { kind: 's3' }>
@@ -126,7 +127,7 @@ export function createS3Storage(
   const listKeys = async (start: string, signal: AbortSignal, isShallow = false): Promise<StoredFile[]> => {
     const options = isShallow ? { delimiter: '/' } : {}
     const found = await withRetries(signal, (s3) => s3.listObjects('/', keyOf(start), undefined, options))
-    if (found === null) throw bucketNotFoundError(bucket)
+    if (found === null) throw bucketInAddressError(bucket) ?? bucketNotFoundError(bucket)
     const prefix = keyOf('')
     return found.map(({ Key, Size, LastModified }) => ({
       path: Key.slice(prefix.length),
@@ -313,6 +314,19 @@ const bucketNotFoundError = ({ bucket, url }: Bucket): AppError =>
     field: 'place.bucket',
   })
 
+/** If the host also names the bucket, the server takes a listing for a request for a missing object. */
+const bucketInAddressError = ({ bucket, url }: Bucket): AppError | null =>
+  new URL(url).hostname.startsWith(`${bucket}.`)
+    ? new AppError(
+        'backup.destinationRefused',
+        `The address starts with the bucket’s name. Remove “${bucket}.” from it.`,
+        {
+          field: 'place.url',
+          hint: 'If that is part of the server’s own name, check that the bucket exists.',
+        },
+      )
+    : null
+
 const tooLargeError = (partBytes: number): AppError =>
   destinationError(
     `This backup is too large to upload in ${MAX_PARTS} parts of ${partBytes / MIB} MiB. S3 does not allow more parts.`,
@@ -360,6 +374,8 @@ function toStorageError(error: unknown, bucket: Bucket, bucketRegion: string | n
   const region = readXmlField(error, 'Region')
   const message = readXmlField(error, 'Message')?.replaceAll(bucket.accessKey, '…').slice(0, 300).trim()
   const reason = message === undefined ? '' : ` The server reports: ${message.replace(/\.$/, '')}.`
+  const cap = describeUsageCap(message ?? '', bucket.bucket)
+  if (cap !== null) return destinationError(cap.message, cap.hint, error)
   switch (code === 'AccessDenied' ? refineAccessDenied(message ?? '') : code) {
     case 'NoSuchBucket':
       return bucketNotFoundError(bucket)
