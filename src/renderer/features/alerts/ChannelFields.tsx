@@ -148,7 +148,7 @@ function TelegramFields({ form, saved }: FieldsProps) {
 const WebhookFields = ({ form, saved }: FieldsProps) => (
   <TextInput
     label="Address"
-    description="Swarmdeck sends a JSON POST request to this address. The format works with Slack, Mattermost and Discord."
+    description="Swarmdeck sends a JSON POST request to this address. The format works with Slack, Mattermost, Discord, Google Chat and Teams workflows."
     placeholder={saved === null ? undefined : `Leave empty to keep the saved address (${saved.target})`}
     {...form.text('target')}
     {...plainText}

@@ -38,7 +38,7 @@ export function ChannelsPanel({ channels, rules, hostName }: ChannelsPanelProps)
       {channels.length === 0 ? (
         <p className={typography.muted}>
           The desktop app shows notifications. To get alerts on your phone or in a team chat, add a channel:
-          email, ntfy, Telegram, a webhook (Slack, Mattermost or Discord) or a command.
+          email, ntfy, Telegram, a webhook (such as Slack, Teams or Discord) or a command.
         </p>
       ) : (
         <ul className={classes.rules} aria-label="Channels">

@@ -3,6 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Message } from '../alertMessage.ts'
 import { MAX_RESPONSE_LENGTH, rateLimitError } from './deliveryError.ts'
 import { post } from './post.ts'
+import { buildWebhookBody } from './webhookBody.ts'
 
 /**
  * Moves a URL's credentials to a Basic auth header. `fetch` rejects a URL that contains credentials, and its
@@ -22,8 +23,7 @@ export function splitCredentials(address: string): {
 }
 
 /**
- * Posts the message to a webhook, and returns the response status and body. The text is sent in two fields:
- * Slack, Mattermost and Rocket.Chat read `text`, while Discord reads `content`.
+ * Posts the message to a webhook, and returns the response status and body.
  * @throws AppError `alert.undelivered`, with any Retry-After delay in `details.waitMs`. The error omits the
  * webhook URL, which is a secret.
  */
@@ -33,12 +33,11 @@ export async function callWebhook(
   fetchUrl: typeof fetch,
 ): Promise<string> {
   const { url, host, headers } = splitCredentials(address)
-  const text = withoutMentions(message.text)
   const response = await post(
     url,
     {
       headers: { ...headers, 'Content-Type': 'application/json' },
-      body: JSON.stringify({ ...message, text, content: text }),
+      body: JSON.stringify(buildWebhookBody(host, message)),
     },
     fetchUrl,
   )
@@ -49,10 +48,6 @@ export async function callWebhook(
   if (waitMs === null) throw new AppError('alert.undelivered', `${host} rejected the message: ${summary}`)
   throw rateLimitError(host, waitMs, summary)
 }
-
-/** Disables chat mentions such as @everyone, which could appear in a service name or an error message. */
-const withoutMentions = (text: string): string =>
-  text.replaceAll(/@(?=(?:all|channel|here|everyone)\b)/gi, '@\u200b').replaceAll('<!', '<\u200b!')
 
 /** Retry-After holds either seconds or a date. */
 function parseRetryAfter(retryAfter: string | null): number | null {
