@@ -5,7 +5,7 @@
 const tags = {
   alpine: '3.24',
   'actualbudget/actual-server': '26.11.0',
-  'adguard/adguardhome': 'v1.0.2',
+  'adguard/adguardhome': 'v1.0.0',
   'binwiederhier/ntfy': 'v2.38',
   busybox: '1.37',
   'deluan/navidrome': '0.64.2',
@@ -36,7 +36,7 @@ const tags = {
   nginx: '1.30-alpine',
   postgres: '17-alpine',
   'prom/node-exporter': 'v1.13.1',
-  'prom/prometheus': 'v3.13.7',
+  'prom/prometheus': 'v3.13.5',
   redis: '8.4-alpine',
   // Registry 3 reads /etc/distribution/config.yml, whereas version 2 read /etc/docker/registry/config.yml.
   registry: '3.1',

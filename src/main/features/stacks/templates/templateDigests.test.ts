@@ -49,6 +49,7 @@ it.each([
   ['3.8.0', '3.7', false],
   ['3.70.1', '3.7', false],
   ['3.7.11', '3.7.1', false],
+  ['3.13.7', '3.13.5', false],
 ])('a stack of version %s is offered version %s: %s', (deployed, version, isOffered) => {
   expect(isNewer(builtIn({ version }), { digest: '', version: deployed })).toBe(isOffered)
 })
