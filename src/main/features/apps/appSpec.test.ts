@@ -1,15 +1,17 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { readAppRecord, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import {
   labelsOf,
   createAppSpec,
+  variablesOf,
   withHealthCheck,
   withAssignedPorts,
   withSettings,
   type AppResources,
   type Settings,
 } from './appSpec.ts'
+import { warnAboutDirectAccess } from './changeAppSettings.ts'
 import { parseProxyConfig } from '../../core/proxy/traefikLabels.ts'
 import { parseTraefikArgs } from '../../../shared/network/traefikOptions.ts'
 
@@ -204,4 +206,63 @@ it('limits the logs of a new app, unless the cluster has its own log driver', ()
     hasCustomLogDriver: true,
   })
   expect(shipped.TaskTemplate['LogDriver']).toBeUndefined()
+})
+
+describe('trust in forwarded headers', () => {
+  const python: AppRecord = { ...record, type: 'python' }
+  const proxy = parseProxyConfig(
+    parseTraefikArgs(['--providers.swarm=true', '--entryPoints.web.address=:80']),
+  )
+  const domain = 'shop.example'
+  const change = (spec: RawSpec, changes: Partial<Settings>, app = python): RawSpec =>
+    withSettings(spec, { ...settings, ...changes }, app, {
+      ...resources,
+      proxy: changes.domain ? proxy : null,
+    })
+  const readTrust = (spec: RawSpec) => variablesOf(spec)['FORWARDED_ALLOW_IPS']
+  const direct = createAppSpec(settings, python, resources)
+  const routed = createAppSpec({ ...settings, domain }, python, { ...resources, proxy })
+
+  it('follows the domain', () => {
+    const specs = [direct, routed, change(direct, { domain }), change(routed, { domain: '' })]
+    expect(specs.map(readTrust)).toEqual([undefined, '*', '*', undefined])
+  })
+
+  it('survives edits of other variables, and still ends with the domain', () => {
+    expect(readTrust(change(routed, { env: {} }))).toBe('*')
+    const edited = change(routed, { env: { ...variablesOf(routed), A: '1' } })
+    expect(change(edited, { domain }).TaskTemplate).toEqual(edited.TaskTemplate)
+    expect(readTrust(change(edited, { domain: '' }))).toBeUndefined()
+  })
+
+  it.each([
+    ['*', direct],
+    ['10.0.1.2', routed],
+    ['', routed],
+  ])('keeps the user’s value “%s”', (value, spec) => {
+    const own = change(change(spec, { env: { FORWARDED_ALLOW_IPS: value } }), { domain })
+    expect([own, change(own, { domain: '' })].map(readTrust)).toEqual([value, value])
+  })
+
+  it('does not override an edited Dockerfile', () => {
+    const dockerfile = 'ENV FORWARDED_ALLOW_IPS=10.0.1.2'
+    expect(readTrust(change(direct, { domain }, { ...python, dockerfile }))).toBeUndefined()
+  })
+
+  it('stays when the Dockerfile moves into the repository', () => {
+    expect(readTrust(change(routed, { domain }, { ...record, type: 'dockerfile' }))).toBe('*')
+  })
+
+  it('reaches an existing app with its next deploy, not with an unrelated setting', () => {
+    const existing = { ...routed, TaskTemplate: direct.TaskTemplate }
+    expect(readTrust(change(existing, {}, { ...python, autoDeploy: true }))).toBeUndefined()
+    const versions = record.versions.map((version) => ({ ...version, at: '2026-12-02T10:00:00.000Z' }))
+    expect(readTrust(change(existing, {}, { ...python, versions }))).toBe('*')
+  })
+
+  it('warns once if a published port bypasses Traefik', () => {
+    const both = change(direct, { domain })
+    expect(warnAboutDirectAccess(direct, both)).toHaveLength(1)
+    expect([...warnAboutDirectAccess(both, both), ...warnAboutDirectAccess(direct, routed)]).toEqual([])
+  })
 })

@@ -12,6 +12,7 @@ import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } fro
 import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { buildHealthCheck, type HealthCheck } from './healthCheck.ts'
 import type { ImageCapabilities } from './healthCheckSupport.ts'
+import { withProxyVariables } from './proxyVariables.ts'
 import {
   noAddress,
   portKey,
@@ -133,7 +134,8 @@ export function withSettings(
 ): RawSpec {
   const spec = { ...baseSpec, Labels: { ...labelsOf(baseSpec), ...labels } }
   const { port } = record
-  const previousPort = readAppRecord(labelsOf(spec))?.port ?? port
+  const previousRecord = readAppRecord(labelsOf(spec))
+  const previousPort = previousRecord?.port ?? port
   let next: RawSpec = port === previousPort ? spec : withPort(spec, app, previousPort, port)
   if (env !== undefined) next = withEnv(next, { PORT: String(port), ...env })
   if (secrets !== null) next = withSecrets(next, secrets)
@@ -160,6 +162,10 @@ export function withSettings(
     next = withAddress(next, { app, address: nextAddress, port, login, proxy, network, previousNetwork })
   }
   if (networks !== null) next = withNetworks(next, networks, getProxyNetwork(labelsOf(next)))
+  const isDeploy = record.versions[0]?.at !== previousRecord?.versions[0]?.at
+  // Other changes, such as turning on auto-deploy, must not restart an app that lacks the variables.
+  if (isDeploy || env !== undefined || nextAddress !== undefined)
+    next = withProxyVariables(next, record, labelsOf(next)['traefik.enable'] === 'true')
   return withRecord(withValidUpdateOrder(next), { ...record, pinnedTo })
 }
 
@@ -330,6 +336,9 @@ const endpointSpec = z
   .looseObject({ Ports: z.array(z.looseObject({ TargetPort: z.number().nullish() })).nullish() })
   .nullish()
   .transform((found) => found ?? {})
+
+export const hasPublishedPort = (spec: RawSpec): boolean =>
+  Boolean(endpointSpec.parse(spec['EndpointSpec']).Ports?.length)
 
 export const labelsOf = (spec: RawSpec): Record<string, string> =>
   z.record(z.string(), z.string()).catch({}).parse(spec['Labels'])

@@ -14,6 +14,7 @@ import { readService, type RawService, type RawSpec } from '../../core/state/rea
 import { updateServiceSpec } from '../services/index.ts'
 import {
   hasHealthCheck,
+  hasPublishedPort,
   labelsOf,
   describeUpdateOrder,
   variablesOf,
@@ -27,6 +28,7 @@ import { hasCanary, canaryConflictError } from './canary/canary.ts'
 import { withoutWeight } from './canary/canarySpec.ts'
 import { toHtpasswdEntry, resolveAppResources } from './deploy/resolveAppResources.ts'
 import { certificateRetryLabel } from './proxy/certificateRetrier.ts'
+import { readProxyVariables } from './proxyVariables.ts'
 import type { AppTools } from './appTools.ts'
 import { chooseBuildNode } from '../images/index.ts'
 
@@ -139,6 +141,18 @@ const LOCKED_DURING_CANARY = [
 const replacesTasks = (before: RawSpec, after: RawSpec): boolean =>
   JSON.stringify(before.TaskTemplate) !== JSON.stringify(after.TaskTemplate)
 
+/** An app keeps its published port when it gets a domain. */
+export const warnAboutDirectAccess = (before: RawSpec, after: RawSpec): PreviewBody['consequences'] =>
+  readProxyVariables(after).length > readProxyVariables(before).length && hasPublishedPort(after)
+    ? [
+        consequence(
+          'warn',
+          `${after.Name} will trust forwarded headers, also on its published port.`,
+          'Visitors who bypass Traefik can forge these headers. To prevent that, remove the port from the service.',
+        ),
+      ]
+    : []
+
 /** Throws the same errors as `changeAppSettings`. */
 export async function previewChange(
   engine: Engine,
@@ -174,6 +188,7 @@ export async function previewChange(
               'Until the app is rebuilt, it will keep the values from its last build.',
             ),
           ]),
+      ...warnAboutDirectAccess(spec, after),
       ...describeNetworkChanges(action.app, spec, after, networks.values()),
       ...(pinnedTo === '' ? [] : [createSingleNodeWarning(action.app, pinnedTo)]),
     ],

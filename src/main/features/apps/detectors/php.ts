@@ -36,6 +36,10 @@ const extensions: Readonly<Record<string, readonly string[]>> = {
 }
 const peclExtensions = ['apcu', 'igbinary', 'mongodb', 'redis']
 
+/** An Apache expression. Swarmdeck sets the variable only while the app is behind Traefik. */
+const IS_FORWARDED_HTTPS =
+  "osenv('TRUST_FORWARDED_PROTO') == 'true' && req_novary('X-Forwarded-Proto') == 'https'"
+
 export const php: Detect = async ({ paths, read }, overrides) => {
   const text = await read('composer.json')
   const root = ['public', 'web', 'webroot', 'htdocs'].find((each) => paths.has(`${each}/index.php`)) ?? ''
@@ -84,6 +88,7 @@ export const php: Detect = async ({ paths, read }, overrides) => {
       `RUN docker-php-ext-install ${uniqueExtensions.join(' ')}`,
       pecl.length > 0 && `RUN pecl install ${pecl.join(' ')} && docker-php-ext-enable ${pecl.join(' ')}`,
       'RUN a2enmod rewrite',
+      `RUN echo "SetEnvIfExpr \\"${IS_FORWARDED_HTTPS}\\" HTTPS=on" > /etc/apache2/conf-enabled/forwarded-proto.conf`,
       root !== '' &&
         `RUN sed -i 's#/var/www/html#/var/www/html/${root}#' /etc/apache2/sites-available/*.conf`,
       port !== 80 &&

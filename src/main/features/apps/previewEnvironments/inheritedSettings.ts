@@ -16,6 +16,7 @@ import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
+import { readProxyVariables } from '../proxyVariables.ts'
 import { withoutRoute } from '../../../core/proxy/traefikLabels.ts'
 
 /** The runtime settings of an app. Except for `data`, the fields are named as in the `app.deploy` action. */
@@ -53,9 +54,9 @@ export function environmentOf(
   const labels = labelsOf(spec)
   const record = readAppRecord(labels)
   const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
-  // Do not inherit the PORT value that Swarmdeck generated, because the preview gets its own.
+  // Do not inherit the variables that Swarmdeck generated, because the preview gets its own.
   const isUserDefined = ([name, value]: [string, string]): boolean =>
-    name !== 'PORT' || value !== String(record?.port)
+    ![`PORT=${record?.port}`, ...readProxyVariables(spec)].includes(`${name}=${value}`)
   const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isUserDefined))
   return {
     env,
