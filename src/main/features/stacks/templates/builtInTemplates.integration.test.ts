@@ -59,8 +59,9 @@ it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
       app.context,
     )
     expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-    for (const { image = '', volumes } of servicesOf(source)) {
+    for (const { image = '', volumes, deploy } of servicesOf(source)) {
       expect(pinnedImages).toContain(image)
+      expect(deploy?.endpoint_mode === 'dnsrr', image).toBe(/postgres|mariadb|mysql|redis|valkey/.test(image))
       if (/postgres:/.test(image))
         expect(volumes).toContainEqual(expect.objectContaining({ target: '/dev/shm' }))
     }
@@ -76,7 +77,7 @@ it('plans the starter stack without a warning, unless its database is published'
   expect(await findingsOf(source)).toEqual([])
   const files = source.files.map((file) => ({
     ...file,
-    text: file.text.replace('  db:\n', '  db:\n    ports: ["25432:5432"]\n'),
+    text: file.text.replace('dnsrr', 'vip').replace('  db:\n', '  db:\n    ports: ["25432:5432"]\n'),
   }))
   expect(await findingsOf({ ...source, files })).toMatchObject([{ severity: 'warning', item: 'new_db' }])
 })

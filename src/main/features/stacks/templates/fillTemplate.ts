@@ -10,6 +10,7 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { TemplateAnswers } from '../../../../shared/model/apps/template.ts'
 import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { digestOf, type Site, type Template } from './template.ts'
+import { withDatabaseDnsrr } from './databaseEndpoints.ts'
 import { withLogLimits } from './logLimits.ts'
 import { pickReachableAddress, toUrlHost } from '../../../../shared/network/reachableAddress.ts'
 import { pinTemplate } from '../storageNode/pinStack.ts'
@@ -30,6 +31,8 @@ interface FillOptions {
   readonly answers: TemplateAnswers
   /** Variables of the stack's last deploy, if this is a template update. */
   readonly previousValues: Readonly<Record<string, string>>
+  /** The Compose file that the template last generated, if this is a template update. */
+  readonly previousCompose?: string
 }
 
 /**
@@ -38,7 +41,7 @@ interface FillOptions {
  */
 export async function fillTemplate(
   template: Template,
-  { stack, answers, previousValues }: FillOptions,
+  { stack, answers, previousValues, previousCompose }: FillOptions,
   { nodes, services, proxy, hasCustomLogDriver }: TemplateTarget,
   signal: AbortSignal,
 ): Promise<StackSource> {
@@ -75,12 +78,13 @@ export async function fillTemplate(
     stack,
     answers.node,
   )
-  const source = withSites(
+  const exposed = withSites(
     hasCustomLogDriver ? adapted : withLogLimits(adapted),
     stack,
     rendered.sites,
     proxy,
   )
+  const source = withDatabaseDnsrr(exposed, previousCompose)
   const storedFields = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
   // Do not record the template for a Git-based stack, because that stack is updated from its repository.
   if (source.git !== undefined) return source

@@ -32,7 +32,12 @@ export async function upgradeTemplate(
 ): Promise<MergedSource> {
   const { answers, compose, files: digests } = deployed.template
   const previousValues = options.variables
-  const created = await fillTemplate(template, { stack, answers, previousValues }, target, options.signal)
+  const created = await fillTemplate(
+    template,
+    { stack, answers, previousValues, previousCompose: compose },
+    target,
+    options.signal,
+  )
   const files = created.files.filter(({ path }) => deployed.kept?.includes(path) !== true)
   const findBase: FindBase = (path) => {
     if (path === created.compose[0]) return { path, text: compose, encoding: 'utf8' }
