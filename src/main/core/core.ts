@@ -7,7 +7,7 @@ import type { OpenHost } from './hosts/host.ts'
 import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'
 import { AllNodeConnections } from './nodeConnections/nodeConnectionManager.ts'
 import { connectNodes } from './nodeConnections/connectNodes.ts'
-import { findPinnedKeys } from './ssh/pinnedKeys.ts'
+import { findSavedFingerprints } from './ssh/savedFingerprints.ts'
 import { WorkTracker } from './jobs/runningWork.ts'
 import { openStore, type Store } from './store/store.ts'
 import { WakeDetector } from './jobs/wakeDetector.ts'
@@ -47,8 +47,8 @@ export async function openCore(
     log: deps.log,
     isOnline,
     onResume: (listener) => wake.onResume(listener),
-    pinnedElsewhere: (host, port) =>
-      findPinnedKeys(
+    savedFingerprints: (host, port) =>
+      findSavedFingerprints(
         store.connections.list().map(({ endpoint }) => endpoint),
         host,
         port,

@@ -15,7 +15,7 @@ export interface TransportDeps {
    * Returns the host key fingerprints that other saved connections trust for this host and port. Default:
    * none.
    */
-  readonly pinnedElsewhere?: (host: string, port: number) => readonly string[]
+  readonly savedFingerprints?: (host: string, port: number) => readonly string[]
   /** If omitted, this computer is assumed to be online. */
   readonly isOnline?: () => boolean
   /** Subscribes to the computer waking up or coming back online. Returns a function that unsubscribes. */

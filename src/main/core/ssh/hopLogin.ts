@@ -74,7 +74,7 @@ export const readHopHostKeys = (
   { knownAs, settings }: RouteHop,
   deps: TransportDeps,
 ): Promise<HostKeyRecord> => {
-  const pins = deps.pinnedElsewhere?.(knownAs.host, knownAs.port)
+  const pins = deps.savedFingerprints?.(knownAs.host, knownAs.port)
   return readHostKeyRecord(knownAs, deps, pins, settings.knownHostsFiles)
 }
 

@@ -104,7 +104,7 @@ async function trustIfKnownLocally(
   if (at === undefined) return false
   const key = parseHostKey(Buffer.from(at.key.split(' ')[1] ?? '', 'base64'))
   const isKnownAs = async (target: Parameters<typeof readHostKeyRecord>[0], saved?: RouteHop) => {
-    const pins = [...(transportDeps.pinnedElsewhere?.(target.host, target.port) ?? [])]
+    const pins = [...(transportDeps.savedFingerprints?.(target.host, target.port) ?? [])]
     if (saved?.hop.hostKey) pins.push(saved.hop.hostKey)
     const record = await readHostKeyRecord(target, transportDeps, pins, saved?.settings.knownHostsFiles)
     return record.verdict(key).kind === 'known'

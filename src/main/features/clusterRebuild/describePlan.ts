@@ -20,7 +20,7 @@ export function describePlan(
   const findNames = (matches: (service: DefinitionPlan['services'][number]) => unknown): string[] =>
     namesOf(services.filter(matches))
   const { dumped = [], copied = [] } = Object.groupBy(
-    findNames(({ spec }) => secrets.findChangedLogins(spec).length > 0),
+    findNames(({ spec }) => secrets.findChangedCredentials(spec).length > 0),
     (name) =>
       data.restores.some(({ backup }) => backup.kind !== 'volume' && backup.name === name)
         ? 'dumped'

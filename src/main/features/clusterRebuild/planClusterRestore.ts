@@ -241,7 +241,7 @@ function createSteps(
     return isolate(
       [name],
       checkServiceStep(
-        { name, restores, logins: secrets.findChangedLogins(spec), isBlocking, awaitsJob, read },
+        { name, restores, logins: secrets.findChangedCredentials(spec), isBlocking, awaitsJob, read },
         tools,
       ),
     )
@@ -291,7 +291,7 @@ function createSteps(
       .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
     ...plan.paths.allRestores.map((restore) => {
       const database = specs.get(restore.backup.name)
-      const passwords = database === undefined ? [] : secrets.findChangedLogins(database)
+      const passwords = database === undefined ? [] : secrets.findChangedCredentials(database)
       const step = restoreVolumeStep({ ...restore, passwords }, specs, tools)
       return isolate(restore.services, {
         ...step,

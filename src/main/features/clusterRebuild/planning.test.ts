@@ -113,7 +113,7 @@ test('reads a database password that is missing from the backup from its app, or
   expect([withApp.missing, withApp.values.get('db-password')]).toEqual([[], btoa('old')])
   const alone = await resolve(db)
   expect(alone.missing).toEqual([{ name: 'db-password', services: ['db'], isDatabasePassword: true }])
-  expect(alone.findChangedLogins(db)).toEqual([
+  expect(alone.findChangedCredentials(db)).toEqual([
     { file: '/run/secrets/pw', user: 'postgres', password: 'new' },
   ])
 })

@@ -88,7 +88,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
       for (const { name, spec } of restorableSecrets) {
         const Data = secrets.values.get(name)
         const id = textOf(getPath(await create('secret', name, { ...spec, Data }), 'ID'))
-        if (Data !== undefined && secrets.loginSecrets.has(name))
+        if (Data !== undefined && secrets.credentialSecrets.has(name))
           await tools.rebuildJournal().saveLogin(id, Data)
       }
       return { state: 'done', detail: '' }

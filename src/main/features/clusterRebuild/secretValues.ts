@@ -58,8 +58,8 @@ export interface SecretValues {
   /** The secrets whose values must come from the user. A secret stays listed after its value is entered. */
   readonly missing: RebuildProposal['secrets']
   /** The names of the secrets that hold a database's user or password. */
-  readonly loginSecrets: ReadonlySet<string>
-  readonly findChangedLogins: (spec: RawSpec) => ChangedCredentials[]
+  readonly credentialSecrets: ReadonlySet<string>
+  readonly findChangedCredentials: (spec: RawSpec) => ChangedCredentials[]
 }
 
 interface SecretSources {
@@ -125,7 +125,7 @@ export async function resolveSecrets({
         password: readText(secret),
       }))
       .filter(({ user }) => user !== '')
-  return { values, missing, loginSecrets: credentialSecrets, findChangedLogins: findChangedCredentials }
+  return { values, missing, credentialSecrets, findChangedCredentials }
 }
 
 /**

@@ -207,11 +207,11 @@ describe('a server with several host keys', () => {
   it('is accepted if another saved connection has pinned the fingerprint of any of its keys', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     for (const line of server.hostKeys) {
-      const pinnedElsewhere = (host: string, port: number): string[] =>
+      const savedFingerprints = (host: string, port: number): string[] =>
         host === '127.0.0.1' && port === server.port ? [pin(line)] : []
       const target = to({ port: server.port }, interactive)
       const { signal } = new AbortController()
-      const found = await testConnection(target, { hops: [] }, { ...deps, pinnedElsewhere }, signal)
+      const found = await testConnection(target, { hops: [] }, { ...deps, savedFingerprints }, signal)
       expect(found.swarm).toBe('locked')
     }
   })
@@ -222,7 +222,7 @@ describe('a server with several host keys', () => {
       testConnection(
         to({ port: server.port }, interactive),
         { hops: [] },
-        { ...deps, pinnedElsewhere: () => [pinned] },
+        { ...deps, savedFingerprints: () => [pinned] },
         signal,
       ).catch((error: unknown) => error)
     expect(await testWithPin(`SHA256:${'A'.repeat(43)}`)).toMatchObject({
