@@ -66,7 +66,7 @@ const toComposePath = (path: string): string =>
     .replace(/^\$\{HOME\}/, '~')
     .replaceAll('\\', '/')
 
-/** A service's volume may already have data on the nodes, so it keeps its name. */
+/** A volume from `docker service create` may already hold data, so `name` prevents the stack's prefix. */
 const declareVolume = (service: ServiceBuilder, name: string, settings: object = {}): string =>
   service.declare('volumes', name, { name: service.isService ? name : undefined, ...settings })
 

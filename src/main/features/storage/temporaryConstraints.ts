@@ -178,7 +178,8 @@ export async function checkPin(
     return node === undefined || meetsConstraints(node, constraintsOf(service.Spec))
   })
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
-  // Removing the pin resumes a paused update, which must not have any task left to replace.
+  // Removing the pin resumes a paused update, and Swarm could then move the remaining old tasks away from
+  // their data. So a paused service keeps its pin, unless its only task has already been replaced.
   const message = service.UpdateStatus?.Message ?? ''
   const normalized = normalizeService(service)
   const hasRunEarly =

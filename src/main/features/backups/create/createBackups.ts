@@ -117,11 +117,17 @@ export async function createBackups(
         ? nameOf(items[0])
         : pluralize(items.length, 'item')
   const batch = definition === null ? backups : [definition.read, ...backups, definition.save]
+  const describeWritten = (): string => {
+    if (items.length === 0) return 'There is no data to back up'
+    const isComplete = written.size === items.length
+    const subject = isComplete
+      ? describeItems(items)
+      : `${written.size} of ${pluralize(items.length, 'item')}`
+    return bytes === 0 ? `Backed up ${subject}` : `Backed up ${subject} (${formatPreciseBytes(bytes)})`
+  }
   const formatSummary = (): string =>
     [
-      items.length === 0
-        ? 'There is no data to back up'
-        : `Backed up ${written.size === items.length ? describeItems(items) : `${written.size} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
+      describeWritten(),
       ...(definition === null ? [] : [definition.describe()]),
       ...omissions.map(({ summary }) => summary),
     ].join('; ')
