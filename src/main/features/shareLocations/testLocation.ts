@@ -53,7 +53,7 @@ export async function checkContent(
       'data.atRisk',
       `${location} ${isEmpty ? 'is empty' : 'cannot be read'}, and ${oldLocation} ${old?.hasFiles ? 'has' : 'may have'} the files of ${name}.`,
       {
-        hint: 'Check the path, and copy the files there with their owners. To continue anyway, allow an empty location (allowEmpty: true).',
+        hint: 'Check the path, and copy the files there with their owners. To continue anyway, allow an empty location.',
       },
     )
   }
