@@ -12,7 +12,7 @@ import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
 import type { Task, TaskState } from '../../../shared/model/swarm/task.ts'
 import type { DataFacts } from './health/dataFacts.ts'
 import { findUnresolvedFailures } from './health/explainServiceState.ts'
-import type { ResourcePressure } from './health/resourcePressure.ts'
+import type { MonitorResult } from './health/resourcePressure.ts'
 import { getSlotKey } from './taskOrder.ts'
 import { hasEnded } from './taskPhase.ts'
 
@@ -44,7 +44,7 @@ export interface ClusterState {
   /** Set if the connected manager advertises an IP address that it no longer has. */
   readonly goneAddress?: LostAddress | null
   /** Resource shortages detected in the metrics. Empty or missing if metrics are not being collected. */
-  readonly pressures?: readonly ResourcePressure[]
+  readonly pressures?: readonly MonitorResult[]
   /** Network paths between nodes on which all packets were lost in several consecutive network tests. */
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** The latest overlay test. Missing until the stored result has been read. */

@@ -32,7 +32,7 @@ import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState, ServiceBackups } from './clusterState.ts'
 import type { LiveSummary } from './health/clusterSummary.ts'
 import type { DataFacts } from './health/dataFacts.ts'
-import type { ResourcePressure } from './health/resourcePressure.ts'
+import type { MonitorResult } from './health/resourcePressure.ts'
 import { savedDataHistories } from './recordDataHistory.ts'
 
 export interface Cluster {
@@ -187,7 +187,7 @@ export class Clusters {
     await this.#open.get(id)?.feed.followNode(nodeId, engine, signal)
   }
 
-  setPressures(id: string, pressures: readonly ResourcePressure[]): void {
+  setPressures(id: string, pressures: readonly MonitorResult[]): void {
     this.#open.get(id)?.feed.setCheckResults({ pressures })
   }
 

@@ -145,7 +145,7 @@ it('does not resolve the alert of a down node that turns out to have left the sw
   const [down] = clusters
   const state = {
     ...down!.state,
-    pressures: [{ kind: 'lost', id: 'w1', amount: 0, left: 0, hasLeft: true }] as const,
+    pressures: [{ kind: 'lost', id: 'w1', hasLeft: true }] as const,
   }
   setClusters({ ...down!, state, health: clusterHealth(state) })
   for (const passed of [2, 3, 5]) alerts.evaluate(startTime + passed * MINUTE_MS)

@@ -57,11 +57,7 @@ it.each<[string, string, Partial<ClusterState>]>([
   ['disk m1', 'unknown', {}],
   ['disk gone', 'removed', {}],
   ['certificate m1 certificateEnds', 'unknown', {}],
-  [
-    'certificate m1 certificateEnds',
-    'ok',
-    { pressures: [{ kind: 'inspected', id: 'm1', amount: 0, left: 0 }] },
-  ],
+  ['certificate m1 certificateEnds', 'ok', { pressures: [{ kind: 'inspected', id: 'm1' }] }],
   ['mesh cluster meshMissing', 'unknown', {}],
   ['mesh ingress meshMissing', 'unknown', {}],
   ['mesh ingress meshMissing', 'unknown', { overlayTest: overlayTestWith(meshResult('new', 'ingress')) }],

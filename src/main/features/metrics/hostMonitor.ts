@@ -6,7 +6,7 @@ import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import type { MonitorResult } from '../../core/state/health/resourcePressure.ts'
 import { describeProbeError, probeLostNode, type LostNodeDiagnosis } from './probeLostNode.ts'
 
 interface HostCheck {
@@ -43,7 +43,7 @@ export class HostMonitor {
   }
 
   /** Returns the problems found by earlier checks. Checks that are due start in the background. */
-  check(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): ResourcePressure[] {
+  check(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): MonitorResult[] {
     const currentIds = new Set(nodes.map(({ id }) => id))
     for (const id of this.#lastChecks.keys()) if (!currentIds.has(id)) this.#lastChecks.delete(id)
     for (const { id, hostname, state } of nodes) {
@@ -58,18 +58,17 @@ export class HostMonitor {
     const medianOffsetMs = median(
       [...this.#lastChecks.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []),
     )
-    return [...this.#lastChecks].flatMap(([id, lastCheck]) => {
-      if (!lastCheck.ready)
-        return lastCheck.lost === null ? [] : [{ kind: 'lost', id, amount: 0, left: 0, ...lastCheck.lost }]
-      const mesh = lastCheck.ipvs === false ? [{ kind: 'noMesh', id, amount: 0, left: 0 } as const] : []
+    return [...this.#lastChecks].flatMap(([id, lastCheck]): MonitorResult[] => {
+      if (!lastCheck.ready) return lastCheck.lost === null ? [] : [{ kind: 'lost', id, ...lastCheck.lost }]
+      const mesh = lastCheck.ipvs === false ? [{ kind: 'noMesh', id } as const] : []
       return [...checkClock(id, lastCheck, medianOffsetMs), ...checkCertificate(id, lastCheck, now), ...mesh]
     })
   }
 
   /** Without these, an alert could not tell a recovery from a check that has not run yet. */
-  listInspected(): ResourcePressure[] {
+  listInspected(): MonitorResult[] {
     return [...this.#lastChecks].flatMap(([id, { clockOffsetMs }]) =>
-      clockOffsetMs === null ? [] : { kind: 'inspected', id, amount: 0, left: 0 },
+      clockOffsetMs === null ? [] : { kind: 'inspected', id },
     )
   }
 
@@ -104,14 +103,14 @@ export class HostMonitor {
   }
 }
 
-function checkClock(id: string, { clockOffsetMs }: HostCheck, medianOffsetMs: number): ResourcePressure[] {
+function checkClock(id: string, { clockOffsetMs }: HostCheck, medianOffsetMs: number): MonitorResult[] {
   const skewMs = (clockOffsetMs ?? medianOffsetMs) - medianOffsetMs
   return Math.abs(skewMs) < MAX_CLOCK_SKEW_MS
     ? []
     : [{ kind: 'clockApart', id, amount: Math.round(skewMs / 1000), left: 0 }]
 }
 
-function checkCertificate(id: string, { certificate }: HostCheck, now: number): ResourcePressure[] {
+function checkCertificate(id: string, { certificate }: HostCheck, now: number): MonitorResult[] {
   if (certificate === null) return []
   const [from, until] = [Date.parse(certificate.from), Date.parse(certificate.until)]
   if (now < from + (until - from) * RENEWAL_OVERDUE_RATIO) return []

@@ -11,7 +11,7 @@ import type { NodeConnections } from '../../core/nodeConnections/nodeConnections
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { inspectService } from '../../core/state/read/services.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import type { MonitorResult } from '../../core/state/health/resourcePressure.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { ClusterCollector, type MetricsSnapshot } from './clusterCollector.ts'
 import { readNodeDiskUsage } from '../../core/nodeConnections/readNodeDiskUsage.ts'
@@ -52,7 +52,7 @@ export interface MetricsDeps {
   readonly history: History
   readonly followNode: Clusters['followNode']
   /** Receives the health problems found after each reading. */
-  readonly setPressures: (connectionId: string, pressures: readonly ResourcePressure[]) => void
+  readonly setPressures: (connectionId: string, pressures: readonly MonitorResult[]) => void
 }
 
 /** Must stay below the default Prometheus scrape timeout of 10 s. */

@@ -9,9 +9,9 @@ import { isRaftStateDamaged } from '../../core/state/damagedRaftState.ts'
 import { findNewAddress, isSameNetwork } from '../../core/hosts/lostAddress.ts'
 import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
 import { describeExpiredCertificate } from '../../core/state/expiredCertificate.ts'
-import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import type { LostNodeResult } from '../../core/state/health/resourcePressure.ts'
 
-export type LostNodeDiagnosis = Pick<ResourcePressure, 'probeResult' | 'hasLeft' | 'fix' | 'managers'>
+export type LostNodeDiagnosis = Omit<LostNodeResult, 'kind' | 'id'>
 type LostNode = Pick<SwarmNode, 'id' | 'hostname'>
 
 const NO_RESPONSE_CODES = new Set([

@@ -23,7 +23,7 @@ it('lists every port of a stack except database ports, and avoids nodes without 
   expect(describePublishedUrls(deploy, state)).toBe(
     'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',
   )
-  const lacking = { ...state, pressures: [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const }
+  const lacking = { ...state, pressures: [{ kind: 'noMesh', id: 'a' }] as const }
   expect(describePublishedUrls(deploy, lacking)).toContain('http://10.0.0.2:8080')
 })
 

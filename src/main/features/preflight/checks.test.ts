@@ -35,9 +35,9 @@ it('warns about ingress ports, but not host ports, if a node lacks ip_vs', async
     { PublishedPort: 81, TargetPort: 81, PublishMode: 'host' },
   ]
   const spec = specOf({}, { EndpointSpec: { Ports } })
-  expect(
-    await warningsFor(spec, { pressures: [{ kind: 'noMesh', id: node.id, amount: 0, left: 0 }] }),
-  ).toEqual([expect.stringMatching(/^plan.noMesh: Port 80\/tcp of web will not respond on node1/)])
+  expect(await warningsFor(spec, { pressures: [{ kind: 'noMesh', id: node.id }] })).toEqual([
+    expect.stringMatching(/^plan.noMesh: Port 80\/tcp of web will not respond on node1/),
+  ])
   expect(await warningsFor(spec)).toEqual([])
 })
 

@@ -53,7 +53,7 @@ describe('an old address in Raft', () => {
   })
 
   it('is the cause of a down worker that knows only that address', () => {
-    const pressures = [{ kind: 'lost', id: 'w1', amount: 0, left: 0, managers: ['10.0.0.1'] }] as const
+    const pressures = [{ kind: 'lost', id: 'w1', managers: ['10.0.0.1'] }] as const
     const findRejoin = (nodeAddress: string) =>
       clusterHealth({ ...stateOf([down], nodeAddress), pressures }).reasons[0]?.rejoin
     expect([findRejoin('10.0.0.1'), findRejoin('10.0.0.51')]).toEqual([undefined, { address: null }])

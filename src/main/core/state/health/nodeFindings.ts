@@ -3,7 +3,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { areManagersUnknown } from '../staleRaftAddress.ts'
 import { finding, type Finding } from './finding.ts'
-import type { ResourcePressure } from './resourcePressure.ts'
+import type { LostNodeResult } from './resourcePressure.ts'
 import { isChangingRole } from './roleChanges.ts'
 import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 import { isWaitingForNode } from '../../../../shared/swarm/lostNode.ts'
@@ -139,7 +139,7 @@ const isSpare = (node: SwarmNode, { services }: ClusterState): boolean =>
   })
 
 /** @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running" */
-function checkNode(node: SwarmNode, probe: ResourcePressure | undefined, state: ClusterState): Finding[] {
+function checkNode(node: SwarmNode, probe: LostNodeResult | undefined, state: ClusterState): Finding[] {
   const { goneAddress } = state
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
   const link = { kind: 'node' as const, id: node.id, name }

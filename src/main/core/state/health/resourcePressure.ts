@@ -14,12 +14,6 @@ export interface ResourcePressure extends DiskDetails {
     | 'outOfMemory'
     | 'clockApart'
     | 'certificateEnds'
-    /** The node is not ready. `probeResult` has the details. */
-    | 'lost'
-    /** The node's kernel lacks ip_vs. See `routingMesh.ts`. */
-    | 'noMesh'
-    /** The node's clock, certificate and kernel have been checked. This is not a problem. */
-    | 'inspected'
   /** A node id or a service id. */
   readonly id: string
   /**
@@ -32,6 +26,13 @@ export interface ResourcePressure extends DiskDetails {
   readonly amount: number
   /** Free bytes, or 0 if not applicable. */
   readonly left: number
+  /** For `outOfMemory`: the memory limit at the last kill, if known. */
+  readonly memoryLimit?: number | undefined
+}
+
+export interface LostNodeResult {
+  readonly kind: 'lost'
+  readonly id: string
   /** The diagnosis of an unreachable node, for example that SSH responds but Docker does not. */
   readonly probeResult?: string
   /** True if an unreachable node is running Docker but is no longer in a swarm. */
@@ -40,9 +41,15 @@ export interface ResourcePressure extends DiskDetails {
   readonly fix?: Partial<Pick<HealthReason, 'remedy' | 'action' | 'evidence' | 'rejoin'>>
   /** The manager addresses, without ports, that an unreachable node tries to connect to. */
   readonly managers?: readonly string[]
-  /** For `outOfMemory`: the memory limit at the last kill, if known. */
-  readonly memoryLimit?: number | undefined
 }
+
+export type MonitorResult =
+  | ResourcePressure
+  | LostNodeResult
+  /** The node's kernel lacks ip_vs. See `routingMesh.ts`. */
+  | { readonly kind: 'noMesh'; readonly id: string }
+  /** The node's clock, certificate and kernel have been checked. This is not a problem. */
+  | { readonly kind: 'inspected'; readonly id: string }
 
 type Description = Pick<HealthReason, 'text' | 'because' | 'remedy'> & Partial<Pick<HealthReason, 'action'>>
 
@@ -70,7 +77,7 @@ function suggestDoubling(
 }
 
 const descriptions: Record<
-  Exclude<ResourcePressure['kind'], 'lost' | 'noMesh' | 'inspected'>,
+  ResourcePressure['kind'],
   (
     name: string,
     pressure: ResourcePressure,
@@ -127,16 +134,17 @@ export const describeExpiry = (days: number): string =>
  * because health.ts reports them.
  */
 export function describePressure(
-  pressure: ResourcePressure,
+  pressure: MonitorResult,
   { nodes, services }: Pick<ClusterState, 'nodes' | 'services'>,
 ): (Description & Pick<HealthReason, 'kind' | 'link'>) | null {
   const { kind, id } = pressure
+  if (kind === 'lost' || kind === 'noMesh' || kind === 'inspected') return null
   const node = nodes.get(id)
   const service = services.get(id)
   // Kills at a limit that has since been raised are no longer a problem.
   if ((service?.memoryLimit ?? 0) > (pressure.memoryLimit ?? Infinity)) return null
   const name = node?.hostname ?? service?.name
-  if (name === undefined || kind === 'lost' || kind === 'noMesh' || kind === 'inspected') return null
+  if (name === undefined) return null
   return {
     ...descriptions[kind](name, pressure, service, nodes),
     kind,

@@ -59,7 +59,7 @@ const attached = (key: string, Target: string, EndpointSpec = {}) => ({
 
 it('warns that service names do not work on a node without ip_vs', () => {
   const state = sampleState({ nodes: [sampleNode({ id: 'a', hostname: 'node1' })] })
-  const pressures = [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const
+  const pressures = [{ kind: 'noMesh', id: 'a' }] as const
   const services = [
     attached('web', 'back', { Ports: [{ PublishedPort: 80 }] }),
     attached('db', 'back'),
