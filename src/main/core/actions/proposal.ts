@@ -1,15 +1,15 @@
 // Describes what an action is about to do to services. The preflight checks it before anything changes.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { Json } from '../../../shared/util/json.ts'
 import type { ResolvedImage } from '../images/resolveImage.ts'
 import type { ProjectOnNode } from '../../../shared/model/swarm/runningProject.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 
 export interface ProposedService {
   /** Null for a new service. */
   readonly id: string | null
   readonly name: string
-  readonly before: Json | null
-  readonly after: Json
+  readonly before: ServiceSpec | null
+  readonly after: ServiceSpec
   /** Whether running tasks are replaced. */
   readonly restarts: boolean
   /** True if the old tasks are stopped directly, so the service's update order does not apply. */
@@ -38,7 +38,7 @@ export interface ProposedService {
 
 export interface SpecChange extends ProposedService {
   readonly id: string
-  readonly before: Json
+  readonly before: ServiceSpec
 }
 
 export interface Proposal {

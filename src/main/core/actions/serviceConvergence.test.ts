@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { UpdateState } from '../../../shared/model/swarm/service.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
 import { taskPhaseOf } from '../state/taskPhase.ts'
 import { ServiceConvergence, type ServiceSnapshot } from './serviceConvergence.ts'
@@ -47,7 +48,7 @@ function createPoller({ rollback = false, replicas = 3, isUnchanged = false } = 
     overrides: {
       state?: UpdateState
       message?: string
-      spec?: unknown
+      spec?: ServiceSpec
       tried?: readonly Task[]
       after?: number
       restartDelayMs?: number
@@ -72,7 +73,7 @@ function createPoller({ rollback = false, replicas = 3, isUnchanged = false } = 
           completedAt: null,
         },
       },
-      spec: overrides.spec ?? { image: 'web:1' },
+      spec: overrides.spec ?? { TaskTemplate: { ContainerSpec: { Image: 'web:1' } } },
       tasks,
       tried: overrides.tried ?? [],
       nodes,
@@ -161,7 +162,10 @@ test('distinguishes a paused update, a rollback and a paused rollback, with the 
   })
   const poll = createPoller()
   poll(running(2), { state: 'updating' })
-  const back = { spec: { image: 'web:0' }, message: 'update rolled back due to failure of task x' }
+  const back = {
+    spec: { TaskTemplate: { ContainerSpec: { Image: 'web:0' } } },
+    message: 'update rolled back due to failure of task x',
+  }
   expect(poll(running(2), { state: 'rollback_started', ...back })).toMatchObject({
     state: 'running',
     detail: 'Rolling back: update rolled back due to failure of task x',
@@ -203,7 +207,7 @@ test('a rollback reports why the new version did not start, even after it comple
   poll(running(2), { state: 'updating' })
   const error = 'No such image: web:9'
   const tried = [task('culprit', 1, 'rejected', { image: 'web:9', error }), task('later', 2, 'failed')]
-  const spec = { image: 'web:0' }
+  const spec = { TaskTemplate: { ContainerSpec: { Image: 'web:0' } } }
   const message = 'update rolled back due to failure or early termination of task culprit'
   const why = `the image cannot be pulled on node1: web:9 (engine: ${error})`
   expect(poll(running(2), { state: 'rollback_started', message, spec, tried }).detail).toBe(
@@ -223,13 +227,15 @@ test('a requested rollback converges', () => {
 test('is superseded if someone else changes the service or rolls it back', () => {
   const poll = createPoller()
   poll(running(1))
-  expect(poll(running(1), { spec: { image: 'web:9' } })).toMatchObject({ state: 'superseded' })
+  expect(poll(running(1), { spec: { TaskTemplate: { ContainerSpec: { Image: 'web:9' } } } })).toMatchObject({
+    state: 'superseded',
+  })
   const other = createPoller()
   other(running(1), { state: 'updating' })
   expect(
     other(running(1), {
       state: 'rollback_started',
-      spec: { image: 'web:0' },
+      spec: { TaskTemplate: { ContainerSpec: { Image: 'web:0' } } },
       message: 'manually requested rollback',
     }),
   ).toMatchObject({ state: 'superseded' })

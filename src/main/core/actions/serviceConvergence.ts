@@ -3,7 +3,6 @@
 // tasks with the new spec have stayed running for a while. For a service that runs only once or on a timer, a
 // successful run counts too.
 import { isDeepStrictEqual } from 'node:util'
-import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval } from '../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
 import { isHeldBack, type Task } from '../../../shared/model/swarm/task.ts'
@@ -19,6 +18,7 @@ import { EARLY_EXIT, findBlamedTask, selectUpdatable } from '../state/health/pau
 import { isIdle, readReplicas, type ReplicaRules } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import { StallTimer, type Nodes, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
@@ -26,7 +26,7 @@ import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } f
 /** The result of one poll: the service, and its tasks that use the current spec. */
 export interface ServiceSnapshot {
   readonly service: ReplicaRules & Pick<Service, 'constraints' | 'update'>
-  readonly spec: unknown
+  readonly spec: ServiceSpec
   /** Whether someone else has replaced the requested spec. Without a request, any change between polls counts. */
   readonly isReplaced?: boolean | undefined
   readonly tasks: readonly Task[]
@@ -137,7 +137,7 @@ export class ServiceConvergence {
     const status = this.#evaluate(snapshot, counts)
     // Swarm lets a starting task use its health check's whole start period.
     const startMs = snapshot.tasks.some(({ state }) => state === 'starting')
-      ? numberOf(getPath(snapshot.spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck', 'StartPeriod')) / 1e6
+      ? (snapshot.spec.TaskTemplate?.ContainerSpec?.Healthcheck?.StartPeriod ?? 0) / 1e6
       : 0
     const timeoutMs = STALL_TIMEOUT_MS + startMs + this.#stall.pullMs + snapshot.monitorMs + snapshot.delayMs
     if (status.state !== 'running' || counts.idleMs < timeoutMs) return status
@@ -448,20 +448,17 @@ function describeConverged(
  * check passes, which can take minutes.
  */
 function describeFirstHealthCheck({ tasks, spec, nodes, nowMs }: ServiceSnapshot): string {
-  const check = getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
-  const [intervalNs, startIntervalNs] = [
-    numberOf(getPath(check, 'Interval')) || 30e9,
-    numberOf(getPath(check, 'StartInterval')) || 5e9,
-  ]
+  const check = spec.TaskTemplate?.ContainerSpec?.Healthcheck
+  const [intervalNs, startIntervalNs] = [check?.Interval || 30e9, check?.StartInterval || 5e9]
   const [next] = tasks
     .filter(({ state }) => state === 'starting')
     .map(({ since, nodeId }) => {
       const { engineVersion = '' } = nodes.get(nodeId ?? '') ?? {}
-      const isEarly = numberOf(getPath(check, 'StartPeriod')) > 0 && !ignoresStartInterval({ engineVersion })
+      const isEarly = (check?.StartPeriod ?? 0) > 0 && !ignoresStartInterval({ engineVersion })
       return Date.parse(since) + (isEarly ? Math.min(startIntervalNs, intervalNs) : intervalNs) / 1e6 - nowMs
     })
     .toSorted((a, b) => a - b)
-  if (next === undefined || next < 1000 || getPath(check, 'Test') === undefined) return ''
+  if (next === undefined || next < 1000 || check?.Test === undefined) return ''
   const seconds = Math.round(next / 1000)
   return `; first health check in ${seconds < 90 ? `${seconds} s` : `${Math.round(seconds / 60)} min`}`
 }

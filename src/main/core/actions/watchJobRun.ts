@@ -1,6 +1,5 @@
 // Decides whether the current run of a job has succeeded or failed, and reads its output.
 import { isDeepStrictEqual } from 'node:util'
-import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { isJob } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -107,7 +106,8 @@ export class JobRun {
     const isRunning = running.length > 0
     const idleMs = this.#stall.check(isRunning ? null : `${done.size}/${this.#failed.size}`, nowMs, reachable)
     const state = isRunning ? `The job is running${onNodes(running, nodes)}` : describeWait(snapshot)
-    const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + numberOf(restartPolicy(snapshot, 'Delay')) / 1e6
+    const timeoutMs =
+      STALL_TIMEOUT_MS + this.#stall.pullMs + (snapshot.spec.TaskTemplate?.RestartPolicy?.Delay ?? 0) / 1e6
     if (idleMs >= timeoutMs) return end('failed', `No progress for ${formatTimeout(timeoutMs)}. ${state}`)
     if (nowMs - this.#startedAt >= JOB_TIMEOUT_MS) {
       const timeout = formatTimeout(JOB_TIMEOUT_MS)
@@ -122,7 +122,7 @@ export class JobRun {
   }
 
   #hasUsedUpRetries(snapshot: JobSnapshot, attempts: number): boolean {
-    const maxAttempts = numberOf(restartPolicy(snapshot, 'MaxAttempts'))
+    const maxAttempts = snapshot.spec.TaskTemplate?.RestartPolicy?.MaxAttempts ?? 0
     // MaxAttempts counts restarts, so a job may run MaxAttempts + 1 times. For a global job, Docker ignores
     // this limit and keeps retrying. Swarmdeck still reports the job as failed once it exceeds the limit.
     if (maxAttempts > 0) return attempts > maxAttempts
@@ -131,9 +131,6 @@ export class JobRun {
     )
   }
 }
-
-const restartPolicy = ({ spec }: JobSnapshot, field: string): unknown =>
-  getPath(spec, 'TaskTemplate', 'RestartPolicy', field)
 
 /**
  * Returns how many tasks must complete. A global job needs one completed task on each node that it was

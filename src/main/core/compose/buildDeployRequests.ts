@@ -1,6 +1,7 @@
 // Builds the request bodies that `docker stack deploy` would send, without reading the cluster's state.
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProblem } from '../../../shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ComposeFile } from './composeFile.ts'
 import {
   type ConversionContext,
@@ -34,7 +35,7 @@ export interface StackRequests {
     readonly key: string
     readonly name: string
     /** The body for POST /services/create. Call `withObjectIds` to add the secret and config IDs. */
-    readonly spec: Json
+    readonly spec: ServiceSpec
   }[]
 }
 

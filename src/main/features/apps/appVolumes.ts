@@ -105,7 +105,7 @@ export function withVolumes(
   const isVolume = ({ Type }: { readonly Type?: string | null | undefined }): boolean =>
     (Type ?? 'volume') === 'volume'
   const others = mountsOf(spec).filter((mount) => !isVolume(mount))
-  const withMounts = (mounts: readonly unknown[]): RawSpec => ({
+  const withMounts = (mounts: readonly object[]): RawSpec => ({
     ...spec,
     TaskTemplate: {
       ...spec.TaskTemplate,

@@ -188,7 +188,7 @@ async function updateStoppedLabels(
   { engine, signal }: Context,
 ): Promise<EngineRequest> {
   const reference = findUpdatedService(request)
-  if (reference === undefined || !hasStoppedLabel(request.body)) return request
+  if (reference === undefined || !hasStoppedLabel(recordOf(request.body))) return request
   const after = rawSpec.parse(request.body)
   const { ID: id, Spec: before } = await readService(engine, decodeURIComponent(reference), signal)
   const isOutdated = !isStoppedSpec(after) || (hasStoppedLabel(before) && !isStoppedSpec(before))

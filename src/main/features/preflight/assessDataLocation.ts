@@ -1,8 +1,9 @@
 // Locates each service's data and checks whether a spec change would separate the service from its data.
 import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify, type Json } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
 import { currentNodeId, type DataMove } from '../../core/state/health/dataFacts.ts'
@@ -48,7 +49,7 @@ import { findStaleCopyRisk } from './staleCopyRisk.ts'
  * Serializes the service's volume names and placement constraints. A change in the result indicates that the
  * data was restored or migrated.
  */
-export const getStorageFingerprint = (spec: Json): string =>
+export const getStorageFingerprint = (spec: ServiceSpec): string =>
   stableStringify([writableVolumeNames(mountsOf(spec)), summarizeSpec(spec).constraints])
 
 const writableVolumeNames = (mounts: Mounts): string[] =>
@@ -220,7 +221,7 @@ async function locateStoppedServiceData(
   if (current !== undefined) return { nodes: current.nodes, mounts }
   const { found, isComplete } = await findNodesWithData(before, deps)
   if (found.length === 0) return isComplete ? null : { nodes: saved[0]?.nodes ?? [], mounts }
-  const narrow = (candidateNodes: readonly SwarmNode[], spec: Json): readonly SwarmNode[] => {
+  const narrow = (candidateNodes: readonly SwarmNode[], spec: ServiceSpec): readonly SwarmNode[] => {
     const eligible = candidateNodes.filter((node) => meetsConstraints(node, summarizeSpec(spec).constraints))
     return eligible.length > 0 ? eligible : candidateNodes
   }
@@ -232,7 +233,7 @@ async function locateStoppedServiceData(
 }
 
 /** Searches for the service's volumes. If it has none, searches for its host paths. */
-async function findNodesWithData(spec: Json, { nodes, readVolumes, readHostPath }: AssessmentDeps) {
+async function findNodesWithData(spec: ServiceSpec, { nodes, readVolumes, readHostPath }: AssessmentDeps) {
   const all = [...nodes.values()]
   const names = writableVolumeNames(mountsOf(spec))
   if (names.length > 0) {

@@ -3,8 +3,9 @@ import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { isCacheTarget, isMarked } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { getPath, listOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
+import { getPath, recordOf } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
@@ -32,8 +33,8 @@ const mayHoldData = (target: string, labels: unknown): boolean =>
 const adviseLabel = (targets: readonly string[]): string =>
   `If the data does not matter, add the service label swarmdeck.data.disposable=${targets.join(',')}.`
 
-const isJob = (spec: Json): boolean =>
-  Object.keys(recordOf(spec['Mode'])).some((mode) => mode.endsWith('Job'))
+const isJob = (spec: ServiceSpec): boolean =>
+  Object.keys(spec.Mode ?? {}).some((mode) => mode.endsWith('Job'))
 
 async function findUnnamedMounts(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
   const candidates = services.filter(({ after }) => !isJob(after) && databaseStorage(after) === null)
@@ -49,17 +50,14 @@ async function findUnnamedMounts(services: readonly ProposedService[], facts: Fa
   )
   return candidates.flatMap(({ id, name, after }) => {
     const anonymous = new Set(id === null ? declared.get(imageOf(after)) : [])
-    for (const mount of listOf(getPath(after, 'TaskTemplate', 'ContainerSpec', 'Mounts'))) {
-      const { Type, Source, Target, ReadOnly } = recordOf(mount)
+    for (const mount of after.TaskTemplate?.ContainerSpec?.Mounts ?? []) {
+      const { Type, Source, Target, ReadOnly } = mount
       // With driver options, the data is on a share or in a host folder.
       const isAnonymous =
-        Type === 'volume' &&
-        !Source &&
-        !ReadOnly &&
-        !getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options')
-      anonymous[isAnonymous ? 'add' : 'delete'](cleanPath(textOf(Target)))
+        Type === 'volume' && !Source && !ReadOnly && !mount.VolumeOptions?.DriverConfig?.Options
+      anonymous[isAnonymous ? 'add' : 'delete'](cleanPath(Target ?? ''))
     }
-    const targets = [...anonymous].filter((target) => mayHoldData(target, after['Labels']))
+    const targets = [...anonymous].filter((target) => mayHoldData(target, after.Labels))
     if (targets.length === 0) return []
     return warning(
       'plan.anonymousVolume',
@@ -93,7 +91,7 @@ function listStoppedTasks(services: readonly ProposedService[], { state, nodes }
         stopsAll: restarts || replicaCount(after) === 0,
         scalesDown: (replicaCount(after) ?? 0) < (replicaCount(before ?? after) ?? 0),
         constraints: summarizeSpec(after).constraints,
-        labels: after['Labels'],
+        labels: after.Labels,
       },
     ]),
   )

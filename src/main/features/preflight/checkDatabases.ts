@@ -6,7 +6,7 @@ import type { DatabaseStorage } from '../../../shared/model/data/databaseStorage
 import { localData } from '../../../shared/model/swarm/service.ts'
 import { readMounts } from '../../../shared/services/serviceSettings.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { getPath, listOf, textOf, type Json } from '../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { isSpecChange, type ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf, rawSpec } from '../../core/state/read/rawService.ts'
 import {
@@ -22,15 +22,12 @@ import { asDataLoss, forEachService, warning, type Facts, type Problem } from '.
 import { isDisposable } from './dataRisk.ts'
 
 /** Returns null for a client such as pg_dump, and for a server whose data is not meant to last. */
-function findServerStorage(spec: Json, labeled = spec): DatabaseStorage | null {
+function findServerStorage(spec: ServiceSpec, labeled = spec): DatabaseStorage | null {
   const storage = databaseStorage(spec)
   if (storage === null) return null
-  const container = (key: string): readonly unknown[] =>
-    listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', key))
-  const isInMemory = container('Mounts').some(
-    (mount) => getPath(mount, 'Type') === 'tmpfs' && getPath(mount, 'Target') === storage.mountAt,
-  )
-  const isServer = runsServer([...container('Command'), ...container('Args')].map(textOf))
+  const { Mounts, Command, Args } = spec.TaskTemplate?.ContainerSpec ?? {}
+  const isInMemory = Mounts?.some((mount) => mount.Type === 'tmpfs' && mount.Target === storage.mountAt)
+  const isServer = runsServer([...(Command ?? []), ...(Args ?? [])])
   return isServer && !isInMemory && !isDisposable(labeled, storage.mountAt) ? storage : null
 }
 
@@ -50,7 +47,7 @@ async function stopsTasks(service: ProposedService, { nodes, readRunningTasks }:
 export const checkDatabaseMount = forEachService(async (service, facts) => {
   const { name, before, after } = service
   // Redis without a volume is usually a cache.
-  const findUnsaved = (spec: Json | null): DatabaseStorage | null => {
+  const findUnsaved = (spec: ServiceSpec | null): DatabaseStorage | null => {
     const storage = spec && findServerStorage(spec, after)
     return storage?.mount === null && (storage.kind !== 'redis' || storage.hiddenMount !== null)
       ? storage
@@ -62,7 +59,7 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
       : `mount ${hiddenMount.source} at ${mountAt} instead of ${hiddenMount.target}`
   const current = findUnsaved(before)
   // Another vendor's image may keep its data in one of the mounts.
-  const isCertain = (spec: Json | null): boolean =>
+  const isCertain = (spec: ServiceSpec | null): boolean =>
     spec !== null &&
     (hasKnownLayout(summarizeSpec(spec).image) || readMounts(spec).every(({ readOnly }) => readOnly))
   if (current !== null && isCertain(before) && (await stopsTasks(service, facts)))
@@ -107,7 +104,7 @@ export const checkDatabaseFolder = forEachService(async (service, facts) => {
   if ((isLocal && maxTasksPerNode(after) === 1) || /\{\{\s*\.Task\.(?:ID|Name)/.test(source)) return null
 
   const nodeCount = findEligibleNodes(name, after, [...facts.state.nodes.values()]).length
-  const isGlobal = Boolean(getPath(after, 'Mode', 'Global'))
+  const isGlobal = Boolean(after.Mode?.Global)
   const count = isGlobal ? (isLocal ? 1 : nodeCount) : (replicaCount(after) ?? 1)
   // With a template such as {{.Task.Slot}}, each replica has its own folder.
   const hasOwnFolder = `${source} ${storage.folder}`.includes('{{')

@@ -1,6 +1,5 @@
 // Checks that the nodes can get a service's image.
 import { withoutDigest } from '../../../shared/text/strings.ts'
-import { getPath } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
@@ -59,7 +58,7 @@ async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<
   const tag = withoutDigest(image)
   const namesOf = (ids: readonly string[]) => nodeNames(ids, facts.nodes)
 
-  const order = getPath(after, isRollback ? 'RollbackConfig' : 'UpdateConfig', 'Order')
+  const order = (isRollback ? after.RollbackConfig : after.UpdateConfig)?.Order
   const startsFirst = order === 'start-first' && !service.stopsFirst
   const replicas = replicaCount(after)
   const canStay =

@@ -1,5 +1,5 @@
 // Checks that a database server does not start on the data of another service or container.
-import type { Json } from '../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import {
   findEligibleNodes,
@@ -38,7 +38,7 @@ async function findStart(service: ProposedService, facts: Facts): Promise<Starti
   const { id, name, before, after } = service
   const server = before === after ? null : findDatabaseServer(after)
   if (server === null) return null
-  const listNodes = (spec: Json): string[] =>
+  const listNodes = (spec: ServiceSpec): string[] =>
     replicaCount(spec) === 0
       ? []
       : findEligibleNodes(name, spec, [...facts.nodes.values()]).map((node) => node.id)

@@ -2,7 +2,7 @@
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
-import { getPath, numberOf, withPath } from '../../../shared/util/json.ts'
+import { withPath } from '../../../shared/util/json.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
@@ -81,9 +81,9 @@ export const checkStartFirst = forEachService(({ id, name, after, restarts, stop
 
 /** Before version 25, Docker ignores a health check's start interval, and waits for the regular interval. */
 export const checkStartInterval = forEachService(({ name, after }, { state }) => {
-  const check = getPath(after, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
-  const startInterval = numberOf(getPath(check, 'StartInterval'))
-  const interval = numberOf(getPath(check, 'Interval')) || 30e9
+  const check = after.TaskTemplate?.ContainerSpec?.Healthcheck
+  const startInterval = check?.StartInterval ?? 0
+  const interval = check?.Interval || 30e9
   if (startInterval === 0 || startInterval >= interval) return null
   const [first, ...others] = findEligibleNodes(name, after, [...state.nodes.values()]).filter(
     ignoresStartInterval,

@@ -8,9 +8,9 @@ import {
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { formatListener, readRelayedPorts } from '../../../shared/network/portRelay.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { getPath, textOf, type Json } from '../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
 import { findNodesWithoutMesh, meshCause, meshRemedy } from '../../core/state/health/routingMesh.ts'
@@ -51,7 +51,7 @@ export const checkRoutingMesh = forEachService(({ name, after }, { state }) => {
 export const checkExposure: Check = (services) =>
   services.flatMap(({ name, after }) => {
     const service = toExposedService(name, after)
-    const stack = textOf(getPath(after, 'Labels', STACK_LABEL))
+    const stack = after.Labels?.[STACK_LABEL] ?? ''
     return findServiceExposures(service)
       .filter(({ serious }) => serious)
       .map(({ kind, title, reason, fix }) => ({
@@ -89,12 +89,12 @@ const formatNodes = (nodes: readonly SwarmNode[]): string => formatList(nodes.ma
 
 /** Clients of a pinned service use its node's address, but a host port follows the task. */
 export const checkUnpinnedPorts = forEachService(({ name, before, after }, { state }) => {
-  const listHostPorts = (spec: Json) =>
+  const listHostPorts = (spec: ServiceSpec) =>
     publishedPorts(name, spec).flatMap(({ port, host }) => (host ? port : []))
   const current = new Set(listHostPorts(before ?? {}))
   const ports = [...new Set(listHostPorts(after))].filter((port) => current.has(port))
   if (before === null || ports.length === 0) return null
-  const listAllowedNodes = (spec: Json) => {
+  const listAllowedNodes = (spec: ServiceSpec) => {
     const { constraints } = summarizeSpec(spec)
     return [...state.nodes.values()].filter((node) => meetsConstraints(node, constraints))
   }
@@ -111,7 +111,7 @@ export const checkUnpinnedPorts = forEachService(({ name, before, after }, { sta
 })
 
 export const checkRelayInVm = forEachService(({ name, after }, { state }) => {
-  const ports = readRelayedPorts(after['Labels']).map(formatListener)
+  const ports = readRelayedPorts(after.Labels).map(formatListener)
   if (ports.length === 0 || ![...state.nodes.values()].some(isDesktopNode)) return null
   return warning(
     'plan.relayInVm',

@@ -5,7 +5,8 @@ import { isTooOldFor } from '../../../shared/network/proxyService.ts'
 import { findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
 import { readDefinitions } from '../../../shared/network/traefikDefinitions.ts'
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify, type Json } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { forEachService, warning, type Check } from './check.ts'
@@ -49,7 +50,7 @@ export const checkTraefikVersion = forEachService(({ name, after }, { nodes }) =
 
 /** @param services replace or add to the services in `state` */
 export function findRouteFindings(
-  services: readonly { name: string; spec: Json }[],
+  services: readonly { name: string; spec: ServiceSpec }[],
   state: ClusterState,
   removedIds: ReadonlySet<string> = new Set(),
 ): PlanFinding[] {

@@ -1,7 +1,6 @@
 // Checks changes to services that mount NFS or CIFS volumes.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { locationOf, readUnfinishedMoves, toShareMove } from '../../../shared/storage/shareLocation.ts'
-import { getPath, listOf, recordOf, type Json } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { listStaleVolumes } from '../../core/state/health/shareFindings.ts'
@@ -10,6 +9,7 @@ import { listShareLocations, toMountFacts } from '../../core/state/records/mount
 import { mountsOf, summarizeSpec } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check, type Facts, type Problem } from './check.ts'
 import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 
 const startsAgain = ({ before, after }: ProposedService): boolean =>
   before !== null && isStoppedSpec(before) && !isStoppedSpec(after)
@@ -22,7 +22,7 @@ function listCandidates(service: ProposedService, { nodes, managesData }: Facts)
   )
   const locations = listShareLocations(mounts)
   if (locations.size === 0 || before === after) return []
-  const allowedBy = (spec: Json): SwarmNode[] => {
+  const allowedBy = (spec: ServiceSpec): SwarmNode[] => {
     const summary = summarizeSpec(spec)
     return [...nodes.values()].filter((node) => mayRunWhenStarted(summary, node))
   }
@@ -77,7 +77,7 @@ export const checkUnfinishedRelocation = forEachService((service) => {
   const { name, before, after, replacedVolumes = [] } = service
   if (!startsAgain(service)) return null
   const mounted = mountsOf(after).flatMap(({ Source }) => (replacedVolumes.includes(Source) ? [] : Source))
-  const volumes = readUnfinishedMoves(recordOf(before?.['Labels']), mounted).map((move) => move.name)
+  const volumes = readUnfinishedMoves(before?.Labels ?? {}, mounted).map((move) => move.name)
   if (volumes.length === 0) return null
   const message = `${name} could write to two locations, because recreating ${formatList(volumes)} has not finished.`
   return asDataLoss(
@@ -91,9 +91,9 @@ export const checkStaleMount = forEachService(
     const service = state.services.get(id ?? '')
     if (service === undefined || !restarts || isStoppedSpec(after)) return null
     // Docker leaks the mount when it fails to populate the volume, which it skips with nocopy.
-    const populated = listOf(getPath(after, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
-      .filter((mount) => getPath(mount, 'VolumeOptions', 'NoCopy') !== true)
-      .map((mount) => getPath(mount, 'Source'))
+    const populated = (after.TaskTemplate?.ContainerSpec?.Mounts ?? [])
+      .filter((mount) => mount.VolumeOptions?.NoCopy !== true)
+      .map((mount) => mount.Source)
     const stale = listStaleVolumes(service, state).filter(
       (volume) => !replacedVolumes.includes(volume) && populated.includes(volume),
     )

@@ -2,7 +2,6 @@
 import { type StackResource } from '../../../shared/access/stackScope.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { findStoppedStacks, isCoveredByStop, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
-import { getPath, textOf } from '../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -17,7 +16,7 @@ export const checkStoppedStack: Check = (services, { managesStack, isUnattended,
   const started = services.filter(
     ({ before, after }) => before !== null && isStoppedSpec(before) && !isStoppedSpec(after),
   )
-  const byStack = Map.groupBy(started, ({ before }) => textOf(getPath(before, 'Labels', STACK_LABEL)))
+  const byStack = Map.groupBy(started, ({ before }) => before?.Labels?.[STACK_LABEL] ?? '')
   return [...byStack].map(([stack, members]) => {
     if (isUnattended) throw stackStoppedError(stack)
     const names = members.map(({ name }) => name)

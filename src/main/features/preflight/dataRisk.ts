@@ -1,12 +1,13 @@
 // Decides whether a change would separate a service from its data. `assessDataLocation.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stableStringify, type Json, recordOf } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
@@ -51,8 +52,8 @@ export const mountAt = (mounts: Mounts, target: string) =>
 const addressOf = (mount: Mounts[number]): string | null =>
   toLocalData(mount).path ?? shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
-const classifyIn = (spec: Json, mount: Mounts[number]) =>
-  classifyMount(toMountFacts(mount), recordOf(spec['Labels']))
+const classifyIn = (spec: ServiceSpec, mount: Mounts[number]) =>
+  classifyMount(toMountFacts(mount), spec.Labels ?? {})
 
 /** Returns each mount that holds data and that the change replaces with another source at the same path. */
 export function findSwappedMounts(
@@ -199,5 +200,5 @@ function getUnusableReason(
 }
 
 /** Whether the service's labels mark the mount path as disposable. */
-export const isDisposable = (spec: Json, target: string): boolean =>
-  classifyMount({ type: 'volume', source: 'any', target }, recordOf(spec['Labels'])) === 'disposable'
+export const isDisposable = (spec: ServiceSpec, target: string): boolean =>
+  classifyMount({ type: 'volume', source: 'any', target }, spec.Labels ?? {}) === 'disposable'

@@ -11,7 +11,7 @@ import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts
 import { classifyMount, hostPathOf, type MountFacts } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { locationOf } from '../../../shared/storage/shareLocation.ts'
-import { getPath, listOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
 import { mountsOf } from '../services/index.ts'
 import { isDisposable, mountAt } from './dataRisk.ts'
@@ -32,20 +32,18 @@ const CUSTOM_ENTRYPOINT = /(?<!docker-)entrypoint\.sh$/
 export type NodeVolumes = ReadonlyMap<string, Pick<MountFacts, 'driver' | 'options'>>
 
 /** Returns null for a client, for a read-only mount, and for a folder that a template makes unique. */
-export function findDatabaseServer(spec: Json): DatabaseServer | null {
+export function findDatabaseServer(spec: ServiceSpec): DatabaseServer | null {
   const storage = databaseStorage(spec)
   const mount = storage?.mount && mountAt(mountsOf(spec), storage.mountAt)
   if (!storage || !mount || mount.ReadOnly) return null
-  const container = (key: string) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', key))
-  const command = [...container('Command'), ...container('Args')].map(textOf)
+  const { Mounts, Command, Args, Env } = spec.TaskTemplate?.ContainerSpec ?? {}
+  const command = [...(Command ?? []), ...(Args ?? [])]
   if (runsOnlyClients(command, { mountsData: false, hasRemoteHost: false })) return null
   if (command.some((word) => /-sentinel\b/.test(word))) return null
   if (/\{\{\s*\.(?:Service|Task\.(?:ID|Name))/.test(JSON.stringify([mount, storage.folder]))) return null
-  const raw = container('Mounts').find(
-    (each) => cleanPath(textOf(getPath(each, 'Target'))) === storage.mountAt,
-  )
+  const raw = Mounts?.find((each) => cleanPath(each.Target ?? '') === storage.mountAt)
   const facts = toMountFacts(mount)
-  const args = serverArgs(command, container('Env').map(textOf))
+  const args = serverArgs(command, Env ?? [])
   const savesNothing = optionValue(args, '--save') === '' && optionValue(args, '--appendonly') !== 'yes'
   // A config file can choose another folder, but PostgreSQL's image takes the folder from PGDATA.
   const writesFolder =
@@ -55,8 +53,8 @@ export function findDatabaseServer(spec: Json): DatabaseServer | null {
   return {
     kind: storage.kind,
     mount: facts,
-    file: posix.join(textOf(getPath(raw, 'VolumeOptions', 'Subpath')), storage.marker),
-    isShared: classifyMount(facts, recordOf(spec['Labels'])) === 'shared',
+    file: posix.join(raw?.VolumeOptions?.Subpath ?? '', storage.marker),
+    isShared: classifyMount(facts, spec.Labels ?? {}) === 'shared',
     isCertain: runsServer(command) && !args.some((word) => CUSTOM_ENTRYPOINT.test(word)) && writesFolder,
   }
 }
@@ -82,9 +80,9 @@ export const locateFile = ({ mount, file }: DatabaseServer, volumes?: NodeVolume
  * Returns the removed services whose data a changed service may take over, as after a rename. The preflight
  * ignores removed services, so they must have stopped before the others start.
  */
-export function findReplacedServers<T extends { readonly spec: Json }>(
+export function findReplacedServers<T extends { readonly spec: ServiceSpec }>(
   removed: readonly T[],
-  desired: ReadonlyArray<{ readonly spec: Json; readonly changes: boolean }>,
+  desired: ReadonlyArray<{ readonly spec: ServiceSpec; readonly changes: boolean }>,
 ): T[] {
   return removed.filter((old) => {
     const kind = findDatabaseServer(old.spec)?.kind

@@ -8,8 +8,8 @@ import {
   isAmbiguousFileSystem,
   suggestsShare,
 } from '../../../shared/storage/classifyMount.ts'
-import { recordOf, type Json } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
@@ -61,7 +61,7 @@ export const toLocalData = (mount: Mounts[number]): LocalData => ({
  */
 export async function inspectLocalData(
   mounts: Mounts,
-  spec: Json,
+  spec: ServiceSpec,
   nodeIds: readonly string[],
   { readVolumes, readHostPath, managerId }: NodeReader,
 ): Promise<LocalData[]> {
@@ -90,7 +90,7 @@ export async function inspectLocalData(
   const inspectOn = async (nodeId: string, facts: MountFacts): Promise<LocalData[]> => {
     const path = hostPathOf(facts)
     const info = path === null ? undefined : await readPath(nodeId, path)
-    if (classifyMount(facts, recordOf(spec['Labels']), info) !== 'local') return []
+    if (classifyMount(facts, spec.Labels ?? {}, info) !== 'local') return []
     const { source, target } = facts
     if (isAmbiguousFileSystem(info?.fileSystem)) {
       const doubt = `${path} is on a ${info?.fileSystem} file system, which the nodes may or may not share.`

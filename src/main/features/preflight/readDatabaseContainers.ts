@@ -5,7 +5,7 @@ import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts
 import { hostPathOf } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { getContainerProject, SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
-import type { Json } from '../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { inspectContainer } from '../../core/docker/api/containers.ts'
 import { listVolumes } from '../../core/docker/api/volumes.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -95,7 +95,7 @@ export async function readDatabaseContainers(
   return (await Promise.all(found)).flat()
 }
 
-function toSpec({ Config, HostConfig, Mounts }: z.infer<typeof containerRecord>): Json {
+function toSpec({ Config, HostConfig, Mounts }: z.infer<typeof containerRecord>): ServiceSpec {
   const words = [...Config.Entrypoint, ...Config.Cmd]
   const start = words.findIndex((word) => !IMAGE_LAUNCHER.test(word))
   const Args = start === -1 ? [] : words.slice(start)

@@ -1,6 +1,5 @@
 // Checks whether Docker would roll a service back if an unattended update failed. If not, it suggests a
 // fix.
-import { getPath, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
 import type { ServiceContext } from './servicePreviewContext.ts'
@@ -17,13 +16,12 @@ export function checkAutoRollback({
   readonly service: Pick<ServiceContext['service'], 'name'>
 }): NonNullable<ActionPreview['unattended']> {
   const { onFailure, monitorNs } = summarizeSpec(raw.Spec).update
-  const healthcheck = getPath(raw.Spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck')
+  const healthcheck = raw.Spec.TaskTemplate.ContainerSpec?.Healthcheck
   const unhealthyAfterNs =
     healthcheck === undefined
       ? 0
-      : numberOf(getPath(healthcheck, 'StartPeriod')) +
-        (numberOf(getPath(healthcheck, 'Interval')) || 30 * SECOND_NS) *
-          (numberOf(getPath(healthcheck, 'Retries')) || 3)
+      : (healthcheck?.StartPeriod ?? 0) +
+        (healthcheck?.Interval || 30 * SECOND_NS) * (healthcheck?.Retries || 3)
   const requiredMonitorNs = Math.max(MIN_MONITOR_NS, unhealthyAfterNs)
   if (onFailure === 'rollback' && monitorNs >= requiredMonitorNs) return []
   const suggestedMonitorNs = Math.max(

@@ -12,7 +12,7 @@ interface Scenario {
   readonly path?: string
   readonly target?: string
   readonly user?: string
-  readonly labels?: object
+  readonly labels?: Record<string, string>
   readonly isUnpinned?: boolean
   readonly mayCreate?: boolean
   /** Null if the node is unreachable. */

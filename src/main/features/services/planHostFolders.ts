@@ -12,8 +12,8 @@ import {
 import { isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { looksLikeFile } from '../../../shared/storage/looksLikeFile.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { getPath, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { mkdirCommand, type NewHostFolder } from '../../core/actions/newHostFolder.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -202,12 +202,12 @@ async function planMount(
 
   const onOwnDisk = missing.filter(({ info }) => !isNetworkFileSystem(info?.fileSystem))
   const isShare = onOwnDisk.length === 0
-  const isMarkedShared = isMarked(recordOf(after['Labels']), 'shared', target)
+  const isMarkedShared = isMarked(after.Labels ?? {}, 'shared', target)
   if (!isShare && (isMarkedShared || (await isShareOnAnyNode(path, read, state))))
     return report(
       `The folder appears to belong on a share. Mount the share on ${listHostnames(onOwnDisk)}. If the folder is still missing, run: ${command}`,
     )
-  const isGlobal = replicaCount(after) === null && !getPath(after, 'Mode', 'ReplicatedJob')
+  const isGlobal = replicaCount(after) === null && !after.Mode?.ReplicatedJob
   if (existing.length > 0 && !isGlobal)
     return report(`Pin ${name} to a node that has the folder: ${listHostnames(existing)}.`)
   const user = await findEarlierUser(mount, node, read, context)
@@ -226,8 +226,8 @@ async function planMount(
 }
 
 /** A user name has a meaning only inside the image. */
-function findNumericUser(spec: Json): string | null {
-  const user = textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'User'))
+function findNumericUser(spec: ServiceSpec): string | null {
+  const user = spec.TaskTemplate?.ContainerSpec?.User ?? ''
   return /^[1-9]\d*(?::\d+$|(?=:|$))/.exec(user)?.[0] ?? null
 }
 
@@ -262,6 +262,6 @@ async function findEarlierUser(
       if (hasRun || retried?.has(other.name) !== true) return { name: other.name, hasRun }
     }
   }
-  if (service.id === null || isMarked(recordOf(service.after['Labels']), 'disposable', target)) return null
+  if (service.id === null || isMarked(service.after.Labels ?? {}, 'disposable', target)) return null
   return (await hasRunWith(service.id, path)) ? { name: service.name, hasRun: true } : null
 }

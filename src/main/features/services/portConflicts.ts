@@ -1,10 +1,9 @@
 // Finds port conflicts within a stack file, and between the file and other services. As in SwarmKit, two
 // services can publish the same port only if both use host mode.
 import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
-import type { Json } from '../../core/compose/buildDeployRequests.ts'
-import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { readRelayedPorts } from '../../../shared/network/portRelay.ts'
+import type { PortSpec, ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 
 export interface PublishedPort {
   readonly service: string
@@ -16,8 +15,8 @@ export interface PublishedPort {
 }
 
 /** Docker treats the protocol and publish mode as case-insensitive. */
-const protocolOf = (port: unknown): string => textOf(getPath(port, 'Protocol')).toLowerCase() || 'tcp'
-const isHost = (port: unknown): boolean => textOf(getPath(port, 'PublishMode')).toLowerCase() === 'host'
+const protocolOf = (port: PortSpec): string => (port.Protocol ?? '').toLowerCase() || 'tcp'
+const isHost = (port: PortSpec): boolean => (port.PublishMode ?? '').toLowerCase() === 'host'
 
 const listRelayedPorts = (service: string, labels: unknown): PublishedPort[] =>
   readRelayedPorts(labels).map(({ address, published }) => ({
@@ -27,13 +26,13 @@ const listRelayedPorts = (service: string, labels: unknown): PublishedPort[] =>
     address,
   }))
 
-export function publishedPorts(service: string, spec: Json): PublishedPort[] {
-  const ports = listOf(getPath(spec, 'EndpointSpec', 'Ports')).flatMap((each) => {
-    const published = numberOf(getPath(each, 'PublishedPort'))
+export function publishedPorts(service: string, spec: ServiceSpec): PublishedPort[] {
+  const ports = (spec.EndpointSpec?.Ports ?? []).flatMap((each) => {
+    const published = each.PublishedPort ?? 0
     if (published === 0) return []
     return [{ service, port: `${published}/${protocolOf(each)}`, host: isHost(each) }]
   })
-  return [...ports, ...listRelayedPorts(service, spec['Labels'])]
+  return [...ports, ...listRelayedPorts(service, spec.Labels)]
 }
 
 export const listPublishedPorts = (
@@ -52,24 +51,24 @@ export const listPublishedPorts = (
  */
 export function getAssignedPorts(
   service: string,
-  spec: Json,
-  endpointPorts: readonly unknown[] = [],
+  spec: ServiceSpec,
+  endpointPorts: readonly PortSpec[] = [],
 ): PublishedPort[] {
-  const ports = listOf(getPath(spec, 'EndpointSpec', 'Ports'))
+  const ports = spec.EndpointSpec?.Ports ?? []
   if (ports.length !== endpointPorts.length) return []
   // The same target port can be published twice: on a port that the spec sets, and on a port that Docker
   // assigned.
   const explicit = new Set(publishedPorts(service, spec).map(({ port }) => port))
   return ports.flatMap((each) => {
-    if (numberOf(getPath(each, 'PublishedPort')) !== 0 || isHost(each)) return []
+    if ((each.PublishedPort ?? 0) !== 0 || isHost(each)) return []
     const assigned = endpointPorts.find(
       (endpoint) =>
         !isHost(endpoint) &&
-        getPath(endpoint, 'TargetPort') === getPath(each, 'TargetPort') &&
+        endpoint.TargetPort === each.TargetPort &&
         protocolOf(endpoint) === protocolOf(each) &&
-        !explicit.has(`${numberOf(getPath(endpoint, 'PublishedPort'))}/${protocolOf(endpoint)}`),
+        !explicit.has(`${endpoint.PublishedPort ?? 0}/${protocolOf(endpoint)}`),
     )
-    const published = numberOf(getPath(assigned, 'PublishedPort'))
+    const published = assigned?.PublishedPort ?? 0
     return published === 0 ? [] : [{ service, port: `${published}/${protocolOf(each)}`, host: false }]
   })
 }

@@ -2,22 +2,22 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
-import { getPath, type Json } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-export const mountsOf = (spec: Json): Mounts =>
-  mountsRecord.parse(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
+export const mountsOf = (spec: ServiceSpec): Mounts =>
+  mountsRecord.parse(spec.TaskTemplate?.ContainerSpec?.Mounts)
 
 /** Null for global services and jobs. */
-export const replicaCount = (spec: Json): number | null =>
-  getPath(spec, 'Mode', 'Replicated') ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : null
+export const replicaCount = (spec: ServiceSpec): number | null =>
+  spec.Mode?.Replicated ? (spec.Mode.Replicated.Replicas ?? 1) : null
 
-export function maxTasksPerNode(spec: Json): number {
+export function maxTasksPerNode(spec: ServiceSpec): number {
   const hasHostPort = readPorts(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
   return hasHostPort ? 1 : summarizeSpec(spec).needs.maxPerNode || Infinity
 }

@@ -7,7 +7,7 @@ import { followUnchanged } from '../../core/actions/watchServiceUpdate.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
-import { recordOf, stableStringify } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { PreparedImage } from './changeImage.ts'
 import { forceUpdate, restartStuckUpdate, switchesToStopFirst } from './stuckUpdate.ts'
@@ -109,8 +109,8 @@ export async function updateServiceAndStackFile(
 
 /** A deploy records the file's image in a label. If the label were outdated, the next deploy would not be empty. */
 function withImageLabel(before: RawSpec, after: RawSpec): RawSpec {
-  const labels = recordOf(after['Labels'])
-  const [previous, next] = [before, after].map((spec) => imageOf(spec).replace(/(:[^/@]+)@.*/, '$1'))
+  const labels = after.Labels ?? {}
+  const [previous, next = ''] = [before, after].map((spec) => imageOf(spec).replace(/(:[^/@]+)@.*/, '$1'))
   return previous === next || !(STACK_IMAGE_LABEL in labels)
     ? after
     : { ...after, Labels: { ...labels, [STACK_IMAGE_LABEL]: next } }

@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { RELOCATING_LABEL, shareOf, withLocation } from '../../../shared/storage/shareLocation.ts'
 import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { getPath, listOf, numberOf, recordOf, withPath } from '../../../shared/util/json.ts'
+import { getPath, listOf, recordOf, withPath } from '../../../shared/util/json.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -179,8 +179,8 @@ class Relocation {
   }
 
   #releaseStep(): Step {
-    const graceNs = this.#plan.stops.map(({ raw }) =>
-      numberOf(getPath(raw.Spec, 'TaskTemplate', 'ContainerSpec', 'StopGracePeriod')),
+    const graceNs = this.#plan.stops.map(
+      ({ raw }) => raw.Spec.TaskTemplate.ContainerSpec?.StopGracePeriod ?? 0,
     )
     const timeoutMs = Math.max(0, ...graceNs) / 1e6 + RELEASE_TIMEOUT_MS
     const service = this.#plan.stops.map(({ raw }) => raw.ID)

@@ -4,10 +4,16 @@ import { z } from 'zod'
 import type { Engine } from '../../docker/engine.ts'
 import { inspectService } from './services.ts'
 import { parseRawObject } from '../../docker/fieldSchemas.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 
 const numeric = z.number()
 
-export const rawSpec = z.looseObject({
+/** A spec with the fields that every existing service has. */
+export type RawSpec = ServiceSpec & {
+  [Key in 'Name' | 'TaskTemplate' | 'Mode']: NonNullable<ServiceSpec[Key]>
+}
+
+export const rawSpec: z.ZodType<RawSpec> = z.looseObject({
   Name: z.string(),
   TaskTemplate: z.looseObject({
     ContainerSpec: z
@@ -35,7 +41,6 @@ export const rawSpec = z.looseObject({
     })
     .nullish(),
 })
-export type RawSpec = z.infer<typeof rawSpec>
 
 export const rawService = z.looseObject({
   ID: z.string(),

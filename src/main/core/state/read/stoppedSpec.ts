@@ -2,17 +2,10 @@
 import { z } from 'zod'
 import { getSavedReplicas, STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
 import { parseJsonLabel } from '../../../../shared/swarm/jsonLabel.ts'
-import {
-  getPath,
-  listOf,
-  numberOf,
-  recordOf,
-  textOf,
-  withPath,
-  type Json,
-} from '../../../../shared/util/json.ts'
+import { withPath } from '../../../../shared/util/json.ts'
 import { STOPPED_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { RELOCATING_LABEL } from '../../../../shared/storage/shareLocation.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 
 /** Docker deletes the tasks of a stopped service, which are its only record of where the data is. */
 const LOCATION_LABEL = 'swarmdeck.stopped.data'
@@ -27,19 +20,19 @@ const stoppedLocation = z.object({
 })
 type StoppedLocation = z.infer<typeof stoppedLocation>
 
-const constraintsOf = (spec: Json): readonly unknown[] => listOf(getPath(spec, ...CONSTRAINTS))
-const isGlobal = (spec: Json): boolean => Boolean(getPath(spec, 'Mode', 'Global'))
+const constraintsOf = (spec: ServiceSpec): readonly string[] =>
+  spec.TaskTemplate?.Placement?.Constraints ?? []
+const isGlobal = (spec: ServiceSpec): boolean => Boolean(spec.Mode?.Global)
 
-export const hasStoppedLabel = (spec: unknown): boolean =>
-  getPath(spec, 'Labels', STOPPED_LABEL) !== undefined
+export const hasStoppedLabel = (spec: ServiceSpec): boolean => spec.Labels?.[STOPPED_LABEL] !== undefined
 
-export const isStoppedSpec = (spec: Json): boolean =>
+export const isStoppedSpec = (spec: ServiceSpec): boolean =>
   isGlobal(spec)
     ? constraintsOf(spec).includes(STOPPED_CONSTRAINT)
-    : getPath(spec, ...REPLICAS) === 0 && hasStoppedLabel(spec)
+    : spec.Mode?.Replicated?.Replicas === 0 && hasStoppedLabel(spec)
 
 /** @param replicas the count to restore, or null for a global service */
-export function toStoppedSpec(spec: Json, replicas: number | null): Json {
+export function toStoppedSpec(spec: ServiceSpec, replicas: number | null): ServiceSpec {
   const labeled = withPath(
     withoutStoppedLabels(spec),
     ['Labels', STOPPED_LABEL],
@@ -48,16 +41,15 @@ export function toStoppedSpec(spec: Json, replicas: number | null): Json {
   if (replicas !== null) return withPath(labeled, REPLICAS, 0)
   const stopped = withPath(labeled, CONSTRAINTS, [...constraintsOf(spec), STOPPED_CONSTRAINT])
   // Without a restart policy, Swarm replaces a task that was shut down only if the task's spec is outdated.
-  if (getPath(spec, 'TaskTemplate', 'RestartPolicy', 'Condition') !== 'none') return stopped
-  const forceUpdate = ['TaskTemplate', 'ForceUpdate']
-  return withPath(stopped, forceUpdate, numberOf(getPath(spec, ...forceUpdate)) + 1)
+  if (spec.TaskTemplate?.RestartPolicy?.Condition !== 'none') return stopped
+  return withPath(stopped, ['TaskTemplate', 'ForceUpdate'], (spec.TaskTemplate?.ForceUpdate ?? 0) + 1)
 }
 
 /** Returns the spec that the service has after a start. */
-export function toStartedSpec(spec: Json): Json {
+export function toStartedSpec(spec: ServiceSpec): ServiceSpec {
   const started = withoutStoppedLabels(spec)
   if (!isStoppedSpec(spec)) return started
-  if (!isGlobal(spec)) return withPath(started, REPLICAS, getSavedReplicas(recordOf(spec['Labels'])))
+  if (!isGlobal(spec)) return withPath(started, REPLICAS, getSavedReplicas(spec.Labels ?? {}))
   return withPath(
     started,
     CONSTRAINTS,
@@ -65,23 +57,18 @@ export function toStartedSpec(spec: Json): Json {
   )
 }
 
-export function withoutStoppedLabels(spec: Json): Json {
+export function withoutStoppedLabels(spec: ServiceSpec): ServiceSpec {
   if (!hasStoppedLabel(spec)) return spec
-  const {
-    [STOPPED_LABEL]: _,
-    [LOCATION_LABEL]: __,
-    [RELOCATING_LABEL]: ___,
-    ...Labels
-  } = recordOf(spec['Labels'])
+  const { [STOPPED_LABEL]: _, [LOCATION_LABEL]: __, [RELOCATING_LABEL]: ___, ...Labels } = spec.Labels ?? {}
   return { ...spec, Labels }
 }
 
-export const withStoppedLocation = (spec: Json, location: StoppedLocation): Json =>
+export const withStoppedLocation = (spec: ServiceSpec, location: StoppedLocation): ServiceSpec =>
   withPath(spec, ['Labels', LOCATION_LABEL], JSON.stringify(location))
 
 /** Ignores a label that was copied from another service, as by a restore on another swarm. */
-export function readStoppedLocation(serviceId: string, spec: Json): StoppedLocation | null {
+export function readStoppedLocation(serviceId: string, spec: ServiceSpec): StoppedLocation | null {
   if (!isStoppedSpec(spec)) return null
-  const location = parseJsonLabel(stoppedLocation, textOf(getPath(spec, 'Labels', LOCATION_LABEL)))
+  const location = parseJsonLabel(stoppedLocation, spec.Labels?.[LOCATION_LABEL] ?? '')
   return location?.serviceId === serviceId ? location : null
 }

@@ -7,7 +7,6 @@ import {
 } from '../../../../shared/network/portRelay.ts'
 import { readPorts } from '../../../../shared/services/serviceSettings.ts'
 import { listExposedTargets, toExposedService } from '../../../../shared/state/serviceExposure.ts'
-import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { DesiredService } from '../../stacks/index.ts'
 import { finding } from './finding.ts'
@@ -22,13 +21,13 @@ export function compareProjectPorts(
   containers: ReadonlyArray<Pick<InspectedContainer, 'service' | 'ports'>>,
   services: readonly Service[],
 ): PlanFinding[] {
-  const relayed = services.flatMap(({ spec }) => readRelayedPorts(spec['Labels']))
+  const relayed = services.flatMap(({ spec }) => readRelayedPorts(spec.Labels))
   return services.flatMap((service) => {
     const { key, spec } = service
     const own = containers.filter((each) => each.service === key)
-    const networks = listOf(getPath(spec, 'TaskTemplate', 'Networks'))
+    const networks = spec.TaskTemplate?.Networks ?? []
     // Docker ignores published ports on the host network.
-    if (own.length === 0 || networks.some((each) => getPath(each, 'Target') === 'host')) return []
+    if (own.length === 0 || networks.some((each) => each.Target === 'host')) return []
     return compareService(
       service,
       own.flatMap(({ ports }) => ports),
@@ -53,7 +52,7 @@ function compareService(service: Service, current: readonly Port[], planned: rea
     (port) => port.usesMesh || !before.get(targetOf(port))?.some((each) => isKept(each, port)),
   )
   if (lost.length + opened.length === 0) return []
-  const chosen = new Set(textOf(getPath(spec, 'Labels', CHANGED_PORTS_LABEL)).split(/\s*,\s*/))
+  const chosen = new Set((spec.Labels?.[CHANGED_PORTS_LABEL] ?? '').split(/\s*,\s*/))
   const changed = [...lost.filter((port) => !isAdvisedAgainst(service, port)), ...opened].map(targetOf)
   const isChosen = changed.every((target) => chosen.has(target))
   const changes = [

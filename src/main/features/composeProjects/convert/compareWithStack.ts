@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { isCacheTarget, isMarked, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath, cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
+import { getPath, textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
@@ -66,22 +66,21 @@ export async function compareWithStack(
   return [...new Map(findings.map((each) => [each.message, each])).values()]
 }
 
-const listIn = (spec: Json, key: string) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', key))
-
 async function compareMounts(container: InspectedContainer, { key, name, spec }: Service, context: Context) {
   const { node, nodes } = context
   const findings: PlanFinding[] = []
   const refuse = (message: string, hint: string) =>
     findings.push(finding('error', 'plan.projectData', message, hint))
   const planned = new Map(
-    listIn(spec, 'Mounts')
-      .map(recordOf)
-      .map(({ Source, Target }) => [cleanPath(textOf(Target)), cleanSource(textOf(Source))]),
+    spec.TaskTemplate?.ContainerSpec?.Mounts?.map(({ Source, Target }) => [
+      cleanPath(Target ?? ''),
+      cleanSource(Source ?? ''),
+    ]),
   )
   for (const mount of container.mounts) {
     const { source, target, isWritable, isAnonymous } = mount
     if (!isWritable || planned.get(cleanPath(target)) === cleanSource(source)) continue
-    if (isMarked(recordOf(spec['Labels']), 'disposable', target)) continue
+    if (isMarked(spec.Labels ?? {}, 'disposable', target)) continue
     const discard = `If the data does not matter, add swarmdeck.data.disposable=${target} under deploy.labels.`
     const lost = `${name} would start without its data in ${target}`
     if (isHostPath(source)) {
@@ -134,17 +133,18 @@ function compareSettings(
   { name: container, env, ownEnv, command, entrypoint }: InspectedContainer,
   { name, spec }: Service,
 ) {
-  const planned = listIn(spec, 'Env').map(textOf)
+  const { Env, Command, Args } = spec.TaskTemplate?.ContainerSpec ?? {}
+  const planned = Env ?? []
   const variables = [
     ...planned.filter((each) => !env.includes(each)),
     ...ownEnv.filter((each) => !planned.includes(each)),
   ]
-  const differs = (key: string, running: readonly string[]) =>
-    listIn(spec, key).length > 0 && !isDeepStrictEqual(listIn(spec, key), running)
+  const differs = (words: readonly string[], running: readonly string[]) =>
+    words.length > 0 && !isDeepStrictEqual(words, running)
   const names = new Set([
     ...variables.flatMap((each) => /^[^=]+(?==)/.exec(each)?.[0] ?? []),
-    ...(differs('Command', entrypoint) ? ['its entrypoint'] : []),
-    ...(differs('Args', command) ? ['its command'] : []),
+    ...(differs(Command ?? [], entrypoint) ? ['its entrypoint'] : []),
+    ...(differs(Args ?? [], command) ? ['its command'] : []),
   ])
   if (names.size === 0) return []
   const message = `${name} would get other values for ${formatList([...names])} than it runs with now.`
@@ -155,13 +155,13 @@ function compareSettings(
 /** Compose tolerates an unhealthy or crashing container. In a stack, it would fail the deploy. */
 function checkHealth({ name, state, health, lastExitCode }: InspectedContainer, { spec }: Service) {
   const refuse = (message: string, hint: string) => [finding('error', 'plan.projectHealth', message, hint)]
-  if (getPath(spec, 'Mode', 'Replicated', 'Replicas') === 0) return []
+  if (spec.Mode?.Replicated?.Replicas === 0) return []
   if (state === 'restarting' && lastExitCode !== 0)
     return refuse(
       `${name} keeps exiting with code ${lastExitCode}.`,
       `Fix it, or run “docker stop ${name}”. Then convert the project again.`,
     )
-  const [test] = listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck', 'Test'))
+  const [test] = spec.TaskTemplate?.ContainerSpec?.Healthcheck?.Test ?? []
   if (health === null || health === 'healthy' || test === 'NONE') return []
   return refuse(
     `${name} ${health === 'starting' ? 'has not passed its health check yet' : 'is unhealthy'}, and Swarm stops unhealthy tasks.`,
@@ -171,10 +171,8 @@ function checkHealth({ name, state, health, lastExitCode }: InspectedContainer, 
 
 function checkTraefikNetwork({ name, spec }: Service) {
   const label = 'traefik.docker.network'
-  const selected = textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Labels', label))
-  const networks = listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) =>
-    textOf(getPath(each, 'Target')),
-  )
+  const selected = spec.TaskTemplate?.ContainerSpec?.Labels?.[label] ?? ''
+  const networks = (spec.TaskTemplate?.Networks ?? []).map((each) => each.Target ?? '')
   if (selected === '' || networks.includes(selected)) return []
   const message = `The label ${label} of ${name} names ${selected}, but the service is on ${formatList(networks)}.`
   const hint =

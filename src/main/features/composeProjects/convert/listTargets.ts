@@ -3,7 +3,6 @@ import { z } from 'zod'
 import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 import { isTraefik } from '../../../../shared/network/proxyService.ts'
 import { findRoutes, isCheckDisabled } from '../../../../shared/network/siteCheckUrls.ts'
-import { getPath } from '../../../../shared/util/json.ts'
 import { listContainers } from '../../../core/docker/api/containers.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap, list, text } from '../../../core/docker/fieldSchemas.ts'
@@ -51,8 +50,7 @@ export async function listTargets(
     const routes = findRoutes({ name: '', labels })
     if (own === undefined) return { isKept: false, image, ports, routes }
     const spec = planned.find(({ key }) => key === own.service)?.spec
-    const labelsAt = (...path: string[]) => labelMap.parse(getPath(spec, ...path, 'Labels'))
-    const after = { name: '', labels: { ...labelsAt('TaskTemplate', 'ContainerSpec'), ...labelsAt() } }
+    const after = { name: '', labels: { ...spec?.TaskTemplate?.ContainerSpec?.Labels, ...spec?.Labels } }
     const isKept = spec !== undefined && !isCheckDisabled(after)
     for (const { port } of ports) if (!isKept || !published.includes(`${port}/tcp`)) removed.add(port)
     // A router counts as kept even if its rule differs, because a lost variable can change the rule.

@@ -88,7 +88,7 @@ export const prepareConversion =
         services: undo.services.map((each) => {
           const { spec = {} } = services.find(({ key }) => key === each.name) ?? {}
           const image = imageOf(spec)
-          return isDatabaseImage({ image, labels: labelMap.parse(spec['Labels']) })
+          return isDatabaseImage({ image, labels: labelMap.parse(spec.Labels) })
             ? { ...each, databaseImage: image }
             : each
         }),

@@ -15,7 +15,7 @@ import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { constraintsOf } from '../storageNode/storageGroups.ts'
 
-export interface ServiceSpec {
+export interface NamedSpec {
   readonly name: string
   readonly spec: Json
 }
@@ -27,7 +27,7 @@ export interface LocatedImage {
   readonly image: string
   /** The node label that says that a node has the image. */
   readonly label: string
-  readonly services: readonly ServiceSpec[]
+  readonly services: readonly NamedSpec[]
   /** The nodes that have the image. A node that does not respond counts if it has the label. */
   readonly holders: readonly SwarmNode[]
   /** The other nodes that could run one of the services, and can receive the image. */
@@ -85,7 +85,7 @@ export async function readNodeImages(
 
 /** @param deployed the references with which running services use each tag, in case no node that responds has it */
 export function locateImages(
-  services: readonly ServiceSpec[],
+  services: readonly NamedSpec[],
   nodes: readonly SwarmNode[],
   found: NodeImages,
   deployed: ReadonlyMap<string, string> = new Map(),
@@ -135,10 +135,7 @@ export function locateImages(
 }
 
 /** Returns the nodes that could run one of the services if they had its image. */
-export function listEligibleNodes(
-  services: readonly ServiceSpec[],
-  nodes: readonly SwarmNode[],
-): SwarmNode[] {
+export function listEligibleNodes(services: readonly NamedSpec[], nodes: readonly SwarmNode[]): SwarmNode[] {
   const eligible = new Set(
     services.flatMap(({ name, spec }) =>
       findEligibleNodes(name, withPath(spec, CONSTRAINTS, constraintsOf(spec)), nodes),

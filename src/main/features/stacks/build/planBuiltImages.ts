@@ -19,7 +19,7 @@ import {
   withBuildConstraint,
   type LocatedImage,
   type NodeImages,
-  type ServiceSpec,
+  type NamedSpec,
 } from './locateImages.ts'
 import type { ImageBuild } from './nameBuilds.ts'
 
@@ -99,7 +99,7 @@ export async function planBuiltImages(
 
 /** Prefers a node that can run the services, so that the image has their platform. */
 function chooseNode(
-  services: readonly ServiceSpec[],
+  services: readonly NamedSpec[],
   { nodes, info }: ClusterState,
   found: NodeImages,
 ): SwarmNode {

@@ -1,6 +1,5 @@
 // A deploy keeps an autoscaled service's current replica count and ignores the count in the Compose file.
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
 import type { LiveService } from './readLiveSwarm.ts'
@@ -21,8 +20,8 @@ export function withCurrentReplicas(
   const findings: PlanFinding[] = []
   const services = requests.services.map((service) => {
     const existing = live.find(({ name }) => name === service.name)
-    const current = getPath(existing && toStartedSpec(existing.spec), 'Mode', 'Replicated', 'Replicas')
-    const requested = getPath(service.spec, 'Mode', 'Replicated', 'Replicas')
+    const current = existing && toStartedSpec(existing.spec).Mode?.Replicated?.Replicas
+    const requested = service.spec.Mode?.Replicated?.Replicas
     if (
       existing === undefined ||
       !isAutoscaled(autoscaled, existing) ||
@@ -39,8 +38,8 @@ export function withCurrentReplicas(
         item: service.name,
         place: null,
       })
-    const mode = recordOf(service.spec['Mode'])
-    const replicated = { ...recordOf(mode['Replicated']), Replicas: current }
+    const mode = service.spec.Mode
+    const replicated = { ...mode?.Replicated, Replicas: current }
     return { ...service, spec: { ...service.spec, Mode: { ...mode, Replicated: replicated } } }
   })
   return { requests: { ...requests, services }, findings }

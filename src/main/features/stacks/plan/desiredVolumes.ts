@@ -1,9 +1,8 @@
 // Lists the named volumes that services mount, with the options that Docker would create them with.
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import { passwordFingerprint } from '../../storage/index.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -25,16 +24,16 @@ export interface DesiredVolume {
 
 interface NamedSpec {
   readonly name: string
-  readonly spec: Json
+  readonly spec: ServiceSpec
 }
 
 /** Returns one entry per volume name, in mount order. */
 export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolume[] {
   const volumes = new Map<string, DesiredVolume>()
   for (const { name: service, spec } of services) {
-    for (const mount of listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))) {
-      const name = textOf(getPath(mount, 'Source'))
-      if (getPath(mount, 'Type') !== 'volume' || name === '') continue
+    for (const mount of spec.TaskTemplate?.ContainerSpec?.Mounts ?? []) {
+      const name = mount.Source ?? ''
+      if (mount.Type !== 'volume' || name === '') continue
       const existing = volumes.get(name)
       const config = existing === undefined || existing.asked === null ? getCreateOptions(mount) : existing
       volumes.set(name, {
@@ -52,15 +51,13 @@ export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolum
  * Reads a volume's driver options from its mount. `asked` is null for an external volume, whose mount has no
  * driver config and no stack label.
  */
-function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
-  const config = getPath(mount, 'VolumeOptions', 'DriverConfig')
-  const labels = recordOf(getPath(mount, 'VolumeOptions', 'Labels'))
-  const options = Object.fromEntries(
-    Object.entries(recordOf(getPath(config, 'Options'))).map(([key, value]) => [key, String(value)]),
-  )
+function getCreateOptions(mount: MountSpec): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
+  const config = mount.VolumeOptions?.DriverConfig
+  const labels = mount.VolumeOptions?.Labels ?? {}
+  const options = config?.Options ?? {}
   const isOwnedByStack = config !== undefined || STACK_LABEL in labels
   return {
-    asked: isOwnedByStack ? optionsWithDriver(textOf(getPath(config, 'Name')), options) : null,
+    asked: isOwnedByStack ? optionsWithDriver(config?.Name ?? '', options) : null,
     passwordMark: passwordFingerprint(options),
   }
 }

@@ -1,7 +1,8 @@
 // Finds volume mounts that Docker accepts but that would fail at runtime.
-import { getPath, listOf, recordOf, textOf, withPath } from '../../../../shared/util/json.ts'
+import { withPath } from '../../../../shared/util/json.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { escapePassword, hasUnescapedPasswordComma } from '../../../../shared/storage/volumeOptions.ts'
+import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
@@ -18,13 +19,13 @@ export function checkSharePasswords(
 ): { readonly requests: StackRequests; readonly findings: PlanFinding[] } {
   const withComma = Object.entries(variables).filter(([, value]) => value.replaceAll(',,', '').includes(','))
   const findings = new Map<string, PlanFinding>()
-  const checkMount = (mount: unknown): unknown => {
-    if (!/^(?:cifs|smb3?)$/.test(textOf(getPath(mount, ...OPTIONS, 'type')))) return mount
-    const options = textOf(getPath(mount, ...OPTIONS, 'o'))
+  const checkMount = (mount: MountSpec): MountSpec => {
+    const { type = '', o: options = '' } = mount.VolumeOptions?.DriverConfig?.Options ?? {}
+    if (!/^(?:cifs|smb3?)$/.test(type)) return mount
     const starts = [...options.matchAll(/\bpass(?:word|wd)?\d*=/gi)].map((key) => key.index + key[0].length)
     const variable = withComma.find(([, value]) => starts.some((start) => options.startsWith(value, start)))
     if (variable === undefined && !hasUnescapedPasswordComma(options)) return mount
-    const volume = textOf(getPath(mount, 'Source'))
+    const volume = mount.Source ?? ''
     const finding = { code: 'plan.passwordComma', item: volume, kind: 'volume', place: null } as const
     if (variable === undefined) {
       // This is only a warning, because the text after the comma may be a mount option that Swarmdeck does
@@ -44,10 +45,10 @@ export function checkSharePasswords(
       hint: `Escape each comma in the variable ${variable[0]} by doubling it (,,).`,
     })
     const escaped = options.replaceAll(variable[1], () => escapePassword(variable[1]))
-    return withPath(recordOf(mount), [...OPTIONS, 'o'], escaped)
+    return withPath(mount, [...OPTIONS, 'o'], escaped)
   }
   const services = requests.services.map((service) => {
-    const mounts = listOf(getPath(service.spec, ...MOUNTS))
+    const mounts = service.spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
     const checked = mounts.map(checkMount)
     const isSame = checked.every((mount, index) => mount === mounts[index])
     return isSame ? service : { ...service, spec: withPath(service.spec, MOUNTS, checked) }

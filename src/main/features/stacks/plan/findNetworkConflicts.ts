@@ -3,7 +3,6 @@
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { getPath, listOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { findEligibleNodes } from '../../services/index.ts'
@@ -73,9 +72,7 @@ function checkNetwork(
   if (local.length === 0) return null
 
   const placements = services
-    .filter(({ spec }) =>
-      listOf(getPath(spec, 'TaskTemplate', 'Networks')).some((each) => getPath(each, 'Target') === name),
-    )
+    .filter(({ spec }) => spec.TaskTemplate?.Networks?.some((each) => each.Target === name))
     .map((service) => findEligibleNodes(service.name, service.spec, nodes).map(({ id }) => id))
   // The manager refuses to create the network, wherever the tasks run.
   const preventsCreation = (id: string): boolean => existing === undefined && id === managerId

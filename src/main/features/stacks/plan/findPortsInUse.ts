@@ -3,14 +3,14 @@
 // the container's traffic.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import type { Json } from '../../../core/compose/buildDeployRequests.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { findEligibleNodes, publishedPorts, type PublishedPort } from '../../services/index.ts'
 import type { PortBinding, NodeInspection } from './inspectNodes.ts'
 import { CONVERT_HINT } from './convertHint.ts'
 
 export interface PortCheckContext {
-  readonly desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
+  readonly desired: ReadonlyArray<{ readonly name: string; readonly spec: ServiceSpec }>
   /** The stack's current services. Their ports are not conflicts, because the deploy replaces their tasks. */
   readonly stackServices: ReadonlySet<string>
   readonly nodes: readonly SwarmNode[]

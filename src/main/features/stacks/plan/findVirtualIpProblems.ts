@@ -1,7 +1,6 @@
 // Warns about services that would be unreachable by name. A service name resolves to a virtual IP, and a
 // node can forward traffic to that IP only if it has the ip_vs kernel module.
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../../core/state/health/routingMesh.ts'
@@ -11,10 +10,10 @@ import type { DesiredService } from './pendingPlans.ts'
 type PlannedService = Pick<DesiredService, 'name' | 'spec'>
 
 const listNetworks = ({ spec }: PlannedService): string[] =>
-  listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) => textOf(getPath(each, 'Target')))
+  (spec.TaskTemplate?.Networks ?? []).map((each) => each.Target ?? '')
 
 const usesIngress = ({ spec }: PlannedService): boolean =>
-  listOf(getPath(spec, 'EndpointSpec', 'Ports')).some((port) => getPath(port, 'PublishMode') !== 'host')
+  (spec.EndpointSpec?.Ports ?? []).some((port) => port.PublishMode !== 'host')
 
 export function findVirtualIpProblems(
   services: readonly PlannedService[],
@@ -26,7 +25,7 @@ export function findVirtualIpProblems(
   const nodes = [...state.nodes.values()].filter(({ hostname }) => hostnames.includes(hostname))
   const clients = services.filter(({ name, spec }) => findEligibleNodes(name, spec, nodes).length > 0)
   const unreachable = services.filter((service) => {
-    if (getPath(service.spec, 'EndpointSpec', 'Mode') === 'dnsrr') return false
+    if (service.spec.EndpointSpec?.Mode === 'dnsrr') return false
     const networks = listNetworks(service)
     return clients.some(
       (client) => client !== service && listNetworks(client).some((each) => networks.includes(each)),

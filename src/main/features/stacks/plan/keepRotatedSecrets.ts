@@ -7,7 +7,6 @@ import {
   nextVersionName,
   versionOf,
 } from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { getPath, listOf } from '../../../../shared/util/json.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { engineName, scopedName } from '../../../core/compose/convert/conversionContext.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
@@ -113,11 +112,9 @@ function findNewerInUse(
     .filter((service) => service.stack === stack)
     .flatMap(({ name, spec }) => {
       const uses = file.services.find((each) => scopedName(stack, each.name) === name)?.secrets ?? []
-      return listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Secrets')).map((mount) => ({
-        id: getPath(mount, 'SecretID'),
-        isReplaced: uses.some(
-          ({ source, target }) => source === key && (target || key) === getPath(mount, 'File', 'Name'),
-        ),
+      return (spec.TaskTemplate?.ContainerSpec?.Secrets ?? []).map((mount) => ({
+        id: mount.SecretID,
+        isReplaced: uses.some(({ source, target }) => source === key && (target || key) === mount.File?.Name),
       }))
     })
   const namesInFile = new Set(listUsedSecrets(file, stack).values())

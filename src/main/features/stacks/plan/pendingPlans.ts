@@ -7,6 +7,7 @@ import type {
   StackRevision,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { NewHostFolder } from '../../../core/actions/newHostFolder.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { SecretFingerprints } from '../revisions/secretFingerprints.ts'
@@ -23,7 +24,7 @@ export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'c
   readonly key: string
   readonly name: string
   /** Refers to secrets and configs by name. Their IDs are added during the deploy. */
-  readonly spec: Json
+  readonly spec: ServiceSpec
   /** The service at planning time, or null if it did not exist. */
   readonly live: LiveService | null
   /** False if the deploy can skip this service. */

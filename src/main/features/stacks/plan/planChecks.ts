@@ -8,8 +8,8 @@ import { type NamedService, findDnsNameConflicts } from '../../../../shared/netw
 import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { DesiredService, PendingPlan } from './pendingPlans.ts'
-import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { LocalBuilds } from '../../services/index.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
 
@@ -48,8 +48,7 @@ export function findLongNames(requests: StackRequests): PlanFinding[] {
 export function findModeChanges(services: readonly DesiredService[]): PlanFinding[] {
   return services.flatMap(({ name, spec, live }) => {
     if (live === null) return []
-    const mode = (serviceSpec: unknown): string =>
-      Object.keys(recordOf(getPath(serviceSpec, 'Mode')))[0] ?? 'Replicated'
+    const mode = (serviceSpec: ServiceSpec): string => Object.keys(serviceSpec.Mode ?? {})[0] ?? 'Replicated'
     const [now, after] = [mode(live.spec), mode(spec)]
     if (now === after) return []
     return [
@@ -83,9 +82,9 @@ export function findNameConflicts(services: readonly DesiredService[], stack: st
 /** Pipelines can rely on this code for every bind mount. The window shows only the problems with a path. */
 export function findBindMounts({ services, plan }: PendingPlan): PlanFinding[] {
   const paths = services
-    .flatMap(({ spec }) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')))
-    .filter((mount) => getPath(mount, 'Type') === 'bind')
-    .map((mount) => textOf(getPath(mount, 'Source')))
+    .flatMap(({ spec }) => spec.TaskTemplate?.ContainerSpec?.Mounts ?? [])
+    .filter((mount) => mount.Type === 'bind')
+    .map((mount) => mount.Source ?? '')
     .filter((path) => !isSystemPath(path))
   if (paths.length === 0 || plan.findings.some(({ code }) => code === 'plan.bindMount')) return []
   return [
@@ -108,14 +107,11 @@ export function findSharedNames(
   const names = networkNames(live.networks)
   const idOf = (network: string): string => names.get(network) ?? network
   const stackServiceNames = new Set(desired.map(({ name }) => name))
-  const toNamedService = (name: string, owner: string | null, spec: unknown): NamedService => ({
+  const toNamedService = (name: string, owner: string | null, spec: ServiceSpec): NamedService => ({
     name,
     stack: owner,
     aliases: Object.fromEntries(
-      listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) => [
-        textOf(getPath(each, 'Target')),
-        listOf(getPath(each, 'Aliases')).map(textOf),
-      ]),
+      (spec.TaskTemplate?.Networks ?? []).map((each) => [each.Target ?? '', each.Aliases ?? []]),
     ),
   })
   const all = [
@@ -231,16 +227,14 @@ export function findOrphanedServices(orphans: readonly string[], prune: boolean)
  * already running or in this stack.
  */
 export function findCronjobLabels(
-  desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  desired: ReadonlyArray<{ readonly name: string; readonly spec: ServiceSpec }>,
   { services }: Pick<ClusterState, 'services'>,
 ): PlanFinding[] {
-  const jobs = desired.filter(({ spec }) =>
-    isTrueLabel(textOf(getPath(spec, 'Labels', 'swarm.cronjob.enable'))),
-  )
+  const jobs = desired.filter(({ spec }) => isTrueLabel(spec.Labels?.['swarm.cronjob.enable'] ?? ''))
   const [first] = jobs
   if (first === undefined) return []
   const added = desired.map(({ spec }) => ({
-    image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+    image: spec.TaskTemplate?.ContainerSpec?.Image ?? '',
     desired: 1,
   }))
   if (findSchedulers([...services.values(), ...added]).length > 0) return []

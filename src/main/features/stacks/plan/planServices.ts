@@ -4,7 +4,7 @@ import { isUpdateInProgress } from '../../../../shared/model/swarm/service.ts'
 import { formatDuration } from '../../../../shared/text/units.ts'
 import { withObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf, shouldResolveImage, serviceRequest } from '../../../core/compose/convert/updateSpec.ts'
-import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import {
   canonicalizeSpec,
@@ -22,14 +22,8 @@ import {
 } from '../../services/index.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import {
-  getPath,
-  numberOf,
-  recordOf,
-  stableStringify,
-  textOf,
-  withPath,
-} from '../../../../shared/util/json.ts'
+import { stableStringify, withPath } from '../../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { isStoppedSpec, toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { hasNewerCredentials, keepsCredentials } from '../deploy/serviceRegistryCredentials.ts'
@@ -162,10 +156,11 @@ export function planServices({
 }
 
 /** The Docker CLI drops the platforms of a kept image. Together with new credentials, that restarts the tasks. */
-function withPlatformsOf(current: Json, spec: Json): Json {
-  const path = ['TaskTemplate', 'Placement', 'Platforms'] as const
-  const platforms = getPath(current, ...path)
-  return platforms === undefined ? spec : withPath(spec, path, platforms)
+function withPlatformsOf(current: ServiceSpec, spec: ServiceSpec): ServiceSpec {
+  const platforms = current.TaskTemplate?.Placement?.Platforms
+  return platforms === undefined
+    ? spec
+    : withPath(spec, ['TaskTemplate', 'Placement', 'Platforms'], platforms)
 }
 
 /**
@@ -252,7 +247,7 @@ export interface PlannedService {
  */
 export function planService(
   name: string,
-  desired: Json,
+  desired: ServiceSpec,
   live: LiveService | null,
   deployed: FieldDigests[string] | undefined,
   context: ServicePlanContext,
@@ -305,8 +300,8 @@ export function planService(
   }
   const running = context.tasks.get(live.id) ?? countTasks(before, context)
   // Swarm keeps a task if either its placement or its registry credentials change, but not if both do.
-  const [from, to] = [before, after].map((spec) =>
-    stableStringify(getPath(spec, 'TaskTemplate', 'Placement') ?? {}),
+  const [from, to] = [before, after].map((spec: ServiceSpec) =>
+    stableStringify(spec.TaskTemplate?.Placement ?? {}),
   )
   const restarts = restartsTasks(before, after) || (renewsCredentials && from !== to)
   const addedTasks = Math.max(0, count - running)
@@ -326,19 +321,19 @@ export function planService(
 /** Changing only the registry credentials does not restart tasks that have already pulled their image. */
 const credentialsNote = 'Only the registry credentials will change; no tasks will restart'
 
-function countTasks(spec: Json, { nodes }: ServicePlanContext): number {
-  const mode = recordOf(spec['Mode'])
+function countTasks(spec: ServiceSpec, { nodes }: ServicePlanContext): number {
+  const mode = spec.Mode ?? {}
   if ('Global' in mode || 'GlobalJob' in mode) return nodes
-  if ('ReplicatedJob' in mode) return numberOf(getPath(mode, 'ReplicatedJob', 'TotalCompletions')) || 1
-  return numberOf(getPath(mode, 'Replicated', 'Replicas'))
+  if ('ReplicatedJob' in mode) return mode.ReplicatedJob?.TotalCompletions || 1
+  return mode.Replicated?.Replicas ?? 0
 }
 
-function restartNote(after: Json, count: number): string {
+function restartNote(after: ServiceSpec, count: number): string {
   if (count === 0) return 'No tasks will run'
-  const policy = after['UpdateConfig']
-  const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
-  const delay = numberOf(getPath(policy, 'Delay'))
-  const orderNote = textOf(getPath(policy, 'Order')) === 'start-first' ? 'start-first' : 'stop-first'
+  const policy = after.UpdateConfig
+  const parallelism = policy === undefined ? 1 : (policy?.Parallelism ?? 0)
+  const delay = policy?.Delay ?? 0
+  const orderNote = policy?.Order === 'start-first' ? 'start-first' : 'stop-first'
   const pace =
     count === 1
       ? 'The task will restart'
@@ -348,10 +343,10 @@ function restartNote(after: Json, count: number): string {
   return `${pace}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''} (${orderNote})`
 }
 
-function inPlaceNote(before: Json, after: Json, count: number, running: number): string {
+function inPlaceNote(before: ServiceSpec, after: ServiceSpec, count: number, running: number): string {
   const hasPlacementChanged =
-    stableStringify(getPath(before, 'TaskTemplate', 'Placement') ?? null) !==
-    stableStringify(getPath(after, 'TaskTemplate', 'Placement') ?? null)
+    stableStringify(before.TaskTemplate?.Placement ?? null) !==
+    stableStringify(after.TaskTemplate?.Placement ?? null)
   if (count > running)
     return `${count - running} more ${count - running === 1 ? 'task' : 'tasks'} will start; existing tasks will keep running`
   if (count < running)

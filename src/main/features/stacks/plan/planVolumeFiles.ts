@@ -1,6 +1,5 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding, PlanItem, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -120,21 +119,18 @@ const emptyVolumeWarning = (
 
 /** Finds the mount in which this volume replaces a bind-mounted folder, or returns null. */
 function findFolderMount({ name: service, spec }: DesiredService, volume: string) {
-  const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
-  const mount = listOf(getPath(container, 'Mounts')).find((each) => getPath(each, 'Source') === volume)
-  const labels = Object.entries(recordOf(getPath(mount, 'VolumeOptions', 'Labels'))).map(
-    ([key, value]) => [key, textOf(value)] as const,
-  )
-  const [, folder] = labels.find(([key]) => key === folderLabel) ?? []
+  const container = spec.TaskTemplate?.ContainerSpec
+  const mount = (container?.Mounts ?? []).find((each) => each.Source === volume)
+  const labels = { ...mount?.VolumeOptions?.Labels }
+  const folder = labels[folderLabel]
   if (folder === undefined) return null
-  const [uid = 0, gid = uid] = /^\d+(:\d+)?$/.test(textOf(getPath(container, 'User')))
-    ? textOf(getPath(container, 'User')).split(':').map(Number)
-    : []
+  const user = container?.User ?? ''
+  const [uid = 0, gid = uid] = /^\d+(:\d+)?$/.test(user) ? user.split(':').map(Number) : []
   return {
     folder,
-    volume: { name: volume, driver: 'local', options: {}, labels: Object.fromEntries(labels) },
-    image: textOf(getPath(container, 'Image')),
-    target: textOf(getPath(mount, 'Target')),
+    volume: { name: volume, driver: 'local', options: {}, labels },
+    image: container?.Image ?? '',
+    target: mount?.Target ?? '',
     owner: { uid, gid },
     fitting: (nodes: readonly SwarmNode[]) => findEligibleNodes(service, spec, nodes),
   }

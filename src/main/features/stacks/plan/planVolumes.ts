@@ -8,7 +8,6 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding, PlanItem, PlanVolume } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { findEligibleNodes } from '../../services/index.ts'
-import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
@@ -68,8 +67,8 @@ export function planVolumes(context: VolumePlanContext): Planned {
 type NamedSpec = Pick<DesiredService, 'name' | 'spec'>
 
 function countReplicas(spec: NamedSpec['spec']): number {
-  const [mode = 'Replicated'] = Object.keys(recordOf(spec['Mode']))
-  return mode === 'Replicated' ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : 0
+  const [mode = 'Replicated'] = Object.keys(spec.Mode ?? {})
+  return mode === 'Replicated' ? (spec.Mode?.Replicated?.Replicas ?? 1) : 0
 }
 
 const canMove = ({ name, spec }: NamedSpec, nodes: readonly SwarmNode[]): boolean =>

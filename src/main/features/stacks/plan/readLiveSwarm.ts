@@ -4,7 +4,7 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
-import { getPath, listOf as itemsOf, recordOf, textOf, withPath } from '../../../../shared/util/json.ts'
+import { recordOf, withPath } from '../../../../shared/util/json.ts'
 import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployImpact.ts'
 import { flag, labelMap, list, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
@@ -15,6 +15,7 @@ import { RESERVED_PREFIX, isReservedName } from '../../../core/docker/api/intern
 import { IDS_PER_REQUEST } from '../../../core/state/read/tasksByService.ts'
 import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import type { PortSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 
 export interface LiveService {
   readonly id: string
@@ -24,13 +25,13 @@ export interface LiveService {
   readonly stack: string | null
   readonly labels: Readonly<Record<string, string>>
   /** Without `pin`, so that a plan does not count it as a change. */
-  readonly spec: Json
+  readonly spec: ServiceSpec
   /** The temporary placement constraints that an unfinished update has left. */
   readonly pin?: readonly string[]
   /** The image before the last update. Empty if the service was never updated. */
   readonly imageBefore?: string
   /** Endpoint.Ports, which includes the ports that Docker assigned automatically. */
-  readonly endpointPorts?: readonly unknown[]
+  readonly endpointPorts?: readonly PortSpec[]
   readonly status: RuntimeStatus
 }
 export interface LiveNetwork {
@@ -130,7 +131,7 @@ export async function readLiveSwarm(
   const services = rawServices.map(parseLiveService)
   const listedNetworks = rawNetworks.map(parseLiveNetwork)
   const usedNetworkIds = services.flatMap(({ spec }) =>
-    itemsOf(getPath(spec, 'TaskTemplate', 'Networks')).map((use) => textOf(getPath(use, 'Target'))),
+    (spec.TaskTemplate?.Networks ?? []).map((use) => use.Target ?? ''),
   )
   const unlistedIds = usedNetworkIds.filter((id) => !listedNetworks.some((network) => network.id === id))
   return {
@@ -148,16 +149,17 @@ export function parseLiveService(raw: unknown): LiveService {
   const record = parseRecord(serviceRecord, raw, 'a service')
   const { ID: id, Version, Spec } = record
   const { Name: name, Labels: labels } = Spec
-  const [own, pin] = splitUpdatePin(itemsOf(getPath(Spec, ...CONSTRAINTS)).map(textOf))
+  const spec: ServiceSpec = Spec
+  const [own, pin] = splitUpdatePin(spec.TaskTemplate?.Placement?.Constraints ?? [])
   return {
     id,
     version: Version.Index,
     name,
     stack: stackOf(labels),
     labels,
-    ...(pin.length === 0 ? { spec: Spec } : { spec: withPath(Spec, CONSTRAINTS, own), pin }),
+    ...(pin.length === 0 ? { spec } : { spec: withPath(spec, CONSTRAINTS, own), pin }),
     imageBefore: imageOf(recordOf(record.PreviousSpec)),
-    endpointPorts: record.Endpoint?.Ports ?? [],
+    endpointPorts: record.Endpoint?.Ports.map(recordOf) ?? [],
     status: toRuntimeStatus(record),
   }
 }

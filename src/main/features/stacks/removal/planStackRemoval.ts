@@ -1,7 +1,6 @@
 // Finds the objects to remove with a stack. Also finds which of them are still used by services outside
 // the stack.
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from '../plan/readLiveSwarm.ts'
-import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
 
 export interface ObjectInUse {
   /** The object's ID. For a volume, this is its name. */
@@ -56,16 +55,16 @@ export function planStackRemoval(
 }
 
 function usedIds(spec: LiveService['spec']): string[] {
-  const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
+  const container = spec.TaskTemplate?.ContainerSpec
   return [
-    ...listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) => textOf(getPath(each, 'Target'))),
-    ...listOf(getPath(container, 'Secrets')).map((each) => textOf(getPath(each, 'SecretID'))),
-    ...listOf(getPath(container, 'Configs')).map((each) => textOf(getPath(each, 'ConfigID'))),
+    ...(spec.TaskTemplate?.Networks ?? []).map((each) => each.Target ?? ''),
+    ...(container?.Secrets ?? []).map((each) => each.SecretID ?? ''),
+    ...(container?.Configs ?? []).map((each) => each.ConfigID ?? ''),
   ]
 }
 
 const mountedVolumes = (spec: LiveService['spec']): string[] =>
-  listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
-    const source = textOf(getPath(mount, 'Source'))
-    return getPath(mount, 'Type') === 'volume' && source !== '' ? [source] : []
+  (spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap((mount) => {
+    const source = mount.Source ?? ''
+    return mount.Type === 'volume' && source !== '' ? [source] : []
   })

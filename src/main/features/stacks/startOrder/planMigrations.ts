@@ -3,7 +3,7 @@
 import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { getPath, numberOf, withPath } from '../../../../shared/util/json.ts'
+import { withPath } from '../../../../shared/util/json.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
@@ -44,10 +44,10 @@ export async function planMigrations(
   for (const [index, service] of planned.desired.entries()) {
     const { name, spec, live } = service
     const item = items[index]
-    if (item === undefined || !migrations.has(name) || getPath(spec, ...REPLICAS) === 0) continue
+    if (item === undefined || !migrations.has(name) || spec.Mode?.Replicated?.Replicas === 0) continue
     const lastRun = live === null ? 'failed' : await readLastRun(live, deps, signal)
     if (!isRollback && (lastRun === 'failed' || item.fields.length > 0)) {
-      items[index] = toRunItem(item, numberOf(getPath(spec, ...REPLICAS) ?? 1))
+      items[index] = toRunItem(item, spec.Mode?.Replicated?.Replicas ?? 1)
       desired[index] = withNewRun(service)
       continue
     }
@@ -123,6 +123,6 @@ function toRunItem(item: PlanItem, tasks: number): PlanItem {
 function withNewRun(service: DesiredService): DesiredService {
   const { spec, live } = service
   if (live === null) return service
-  const counter = Math.max(numberOf(getPath(live.spec, ...FORCE_UPDATE)) + 1, live.version)
+  const counter = Math.max((live.spec.TaskTemplate?.ForceUpdate ?? 0) + 1, live.version)
   return { ...service, changes: true, spec: withPath(spec, FORCE_UPDATE, counter) }
 }

@@ -2,22 +2,22 @@
 import { AFTER_LABEL, parseStartOrder, type Dependency } from '../../../../shared/compose/startOrder.ts'
 import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { getPath, textOf, type Json } from '../../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { Gate } from '../../../core/actions/steps.ts'
 
 /** By service name. It includes indirect dependencies, and has no cycles. */
 export type StartOrder = ReadonlyMap<string, ReadonlyMap<string, Dependency['condition']>>
 
 /** Returns the direct dependencies with their full names, or null if the label is invalid. */
-export function readDependencies(spec: Json): Dependency[] | null {
-  const label = (key: string): string => textOf(getPath(spec, 'Labels', key))
+export function readDependencies(spec: ServiceSpec): Dependency[] | null {
+  const label = (key: string): string => spec.Labels?.[key] ?? ''
   const dependencies = parseStartOrder(label(AFTER_LABEL))
   return dependencies?.map((each) => ({ ...each, service: `${label(STACK_LABEL)}_${each.service}` })) ?? null
 }
 
 /** Ignores invalid labels and cycles. A plan refuses them, but the Docker CLI can deploy them. */
-export function readStartOrder(specs: readonly Json[]): StartOrder {
-  const direct = new Map(specs.map((spec) => [textOf(spec['Name']), readDependencies(spec) ?? []]))
+export function readStartOrder(specs: readonly ServiceSpec[]): StartOrder {
+  const direct = new Map(specs.map((spec) => [spec.Name ?? '', readDependencies(spec) ?? []]))
   const order = new Map([...direct.keys()].map((name) => [name, new Map<string, Dependency['condition']>()]))
   for (const [name, found] of order) {
     const queue = [...(direct.get(name) ?? [])]
@@ -44,15 +44,15 @@ export const toGates = (order: StartOrder, name: string, steps: ReadonlySet<stri
   )
 
 /** A migration is a replicated run-once service that another service waits for with `completed`. */
-export function findMigrations(specs: readonly Json[]): Set<string> {
+export function findMigrations(specs: readonly ServiceSpec[]): Set<string> {
   const awaited = specs
     .flatMap((spec) => readDependencies(spec) ?? [])
     .flatMap(({ service, condition }) => (condition === 'completed' ? service : []))
   const runOnce = specs.filter(
     (spec) =>
-      getPath(spec, 'Labels', RUN_ONCE_LABEL) === 'true' &&
-      getPath(spec, 'TaskTemplate', 'RestartPolicy', 'Condition') === 'none' &&
-      getPath(spec, 'Mode', 'Replicated') !== undefined,
+      spec.Labels?.[RUN_ONCE_LABEL] === 'true' &&
+      spec.TaskTemplate?.RestartPolicy?.Condition === 'none' &&
+      spec.Mode?.Replicated !== undefined,
   )
-  return new Set(runOnce.map((spec) => textOf(spec['Name'])).filter((name) => awaited.includes(name)))
+  return new Set(runOnce.map((spec) => spec.Name ?? '').filter((name) => awaited.includes(name)))
 }

@@ -25,7 +25,6 @@ import type { Proposal } from '../../../core/actions/proposal.ts'
 import { readServices, toSpecChange } from '../../services/index.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { canUnpin } from '../../../../shared/state/unpin.ts'
-import { getPath, textOf } from '../../../../shared/util/json.ts'
 import { checkOverlap } from './checkOverlap.ts'
 
 export type MigrateAction = ActionOf<'volume.migrate'>
@@ -209,8 +208,7 @@ function planPins(
 }
 
 export const isRootUser = (user: string): boolean => /^(?:0|root)?(?::|$)/.test(user)
-const hasUser = (spec: RawSpec): boolean =>
-  !isRootUser(textOf(getPath(spec.TaskTemplate.ContainerSpec, 'User')))
+const hasUser = (spec: RawSpec): boolean => !isRootUser(spec.TaskTemplate.ContainerSpec?.User ?? '')
 
 /** Throws if the volume is in use on an unreachable node, because the service would end up with an empty volume. */
 function assertDataReachable(

@@ -1,15 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { action, commandLine } from '../../../../shared/actions/index.ts'
-import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import { rawSpec, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { findMountOptions } from '../volumes/resolveVolumeOptions.ts'
 import { mountedSpec, mountsOf, unmountedSpec } from './mountVolume.ts'
 
 const nfs = { type: 'nfs', device: ':/srv', o: 'addr=10.0.0.5,rw' }
-const spec = (...mounts: object[]): RawSpec => ({
-  Name: 'web',
-  TaskTemplate: { ContainerSpec: { Image: 'nginx', Mounts: mounts, Odd: 1 }, ForceUpdate: 2 },
-  Mode: { Replicated: { Replicas: 1 } },
-})
+const spec = (...mounts: object[]): RawSpec =>
+  rawSpec.parse({
+    Name: 'web',
+    TaskTemplate: { ContainerSpec: { Image: 'nginx', Mounts: mounts, Odd: 1 }, ForceUpdate: 2 },
+    Mode: { Replicated: { Replicas: 1 } },
+  })
 const data = { Type: 'volume', Source: 'data', Target: '/data' }
 const volumeSpec = { name: 'site', driver: 'local', options: {}, labels: {} }
 
