@@ -1,5 +1,5 @@
 import type Dockerode from 'dockerode'
-import type { Json } from '../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 
 export interface Engine {
   readonly docker: Dockerode
@@ -19,7 +19,10 @@ export interface Engine {
 export interface RequestedSpec {
   /** The service version that the request replaced. Polls that return it, or an older one, are stale. */
   readonly replacedVersion: number
-  isReplaced(service: { readonly Spec: Json; readonly PreviousSpec?: Json | null | undefined }): boolean
+  isReplaced(service: {
+    readonly Spec: ServiceSpec
+    readonly PreviousSpec?: ServiceSpec | null | undefined
+  }): boolean
 }
 
 export interface EngineRequest {
@@ -30,7 +33,7 @@ export interface EngineRequest {
   readonly query?: Readonly<Record<string, QueryValue>>
   readonly body?: unknown
   /** For a service update, the spec at `query.version`. It is not sent, and saves `intercept` a request. */
-  readonly replacedSpec?: Json
+  readonly replacedSpec?: ServiceSpec
   /** The value of X-Registry-Auth. Never logged. */
   readonly registryAuth?: string | undefined
   /** Names the object in error messages, for example `service web`. */

@@ -6,7 +6,6 @@ import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { SavedSecret } from '../../../shared/state/clusterDefinition.ts'
-import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { createRegistryCredentials, labelsOf, variablesOf } from '../apps/index.ts'
@@ -32,9 +31,9 @@ const ACCOUNTS = [
 function findAccounts(spec: RawSpec) {
   if (databaseStorage(spec) === null) return []
   const env = variablesOf(spec)
-  const mounted = listOf(spec.TaskTemplate.ContainerSpec?.['Secrets']).map((each) => ({
-    secret: textOf(getPath(each, 'SecretName')),
-    file: posix.resolve('/run/secrets', textOf(getPath(each, 'File', 'Name'))),
+  const mounted = (spec.TaskTemplate.ContainerSpec?.Secrets ?? []).map((each) => ({
+    secret: each.SecretName ?? '',
+    file: posix.resolve('/run/secrets', each.File?.Name ?? ''),
   }))
   const findSecret = (names: readonly string[]) =>
     mounted.find(({ file }) =>
@@ -90,7 +89,7 @@ export async function resolveSecrets({
   const missing: SecretValues['missing'] = []
   for (const { id, name, value: saved, spec } of secrets) {
     const existing = live.secrets.find((each) => each.name === name)
-    if (existing?.id === id || spec['Driver']) continue
+    if (existing?.id === id || spec.Driver) continue
     const original = encode(derived.get(name)) ?? saved ?? undefined
     let value = existing === undefined ? original : journaled[existing.id]
     const services = specsToCreate

@@ -2,7 +2,7 @@
 // formatting are preserved.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
 import { AppError } from '../../../../shared/errors.ts'
-import { getPath, listOf, textOf as stringOf, type Json } from '../../../../shared/util/json.ts'
+import type { Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { readSpecPairs } from '../../../../shared/services/serviceSettings.ts'
@@ -118,7 +118,7 @@ export async function catchFileUnchanged<T>(prepare: () => Promise<T>): Promise<
   }
 }
 
-export const stackOfSpec = (spec: RawSpec): string | null => stackOf(labelMap.parse(spec['Labels']))
+export const stackOfSpec = (spec: RawSpec): string | null => stackOf(labelMap.parse(spec.Labels))
 
 export async function readSavedStack(
   { engine, tools, signal }: ActionContext<StackActionTools>,
@@ -196,13 +196,13 @@ function getSharePasswordVariables(
   { now, after }: FileChange,
 ): Record<string, string> {
   return Object.fromEntries(
-    listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
-      const volume = stringOf(getPath(mount, 'Source'))
+    (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((mount) => {
+      const volume = mount.Source ?? ''
       const variable = passwordVariable(stripStackPrefix(stack, volume) ?? volume)
       const countReferences = (text: string): number => text.split(`\${${variable}}`).length - 1
       if (countReferences(after) === countReferences(now)) return []
       const [password] = extractPasswords({
-        o: stringOf(getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
+        o: mount.VolumeOptions?.DriverConfig?.Options?.['o'] ?? '',
       })
       if (password === undefined || countReferences(after) > 1)
         throw fileUnchangedError(

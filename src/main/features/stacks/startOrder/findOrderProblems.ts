@@ -2,7 +2,6 @@
 import { AFTER_LABEL, findCycle } from '../../../../shared/compose/startOrder.ts'
 import { isJob, RUN_ONCE_LABEL, runsToCompletion } from '../../../../shared/model/swarm/service.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { getPath } from '../../../../shared/util/json.ts'
 import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
 import { findPortOwners } from '../deploy/movePublishedPort.ts'
 import type { DesiredService } from '../plan/pendingPlans.ts'
@@ -43,7 +42,7 @@ function checkLabel({ name, spec }: DesiredService, services: readonly DesiredSe
       )
     const dependency = normalizeService({ ID: service, Version: { Index: 0 }, Spec })
     // Docker takes a quick exit for a failed update, and its rollback would run the old version again.
-    const rollsBack = !isJob(dependency) && getPath(Spec, 'UpdateConfig', 'FailureAction') === 'rollback'
+    const rollsBack = !isJob(dependency) && Spec.UpdateConfig?.FailureAction === 'rollback'
     if (condition !== 'completed' || (runsToCompletion(dependency) && !rollsBack)) return []
     return toError(
       name,
