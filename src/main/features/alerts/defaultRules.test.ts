@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { NEARLY_FULL_PERCENT, PLENTY_FREE_BYTES } from '../../../shared/model/data/networkShare.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import { MAX_DOWNTIME_MS } from '../../core/state/health/downtime.ts'
 import { CERTIFICATE_WARNING_DAYS, MAX_CLOCK_SKEW_SECONDS } from '../../core/state/health/health.ts'
 import { LOOP_WINDOW_MS, MIN_LOOP_EXITS } from '../../core/state/health/restarts.ts'
 import { MAX_CLOCK_SKEW_MS, RENEWAL_OVERDUE_RATIO } from '../metrics/hostMonitor.ts'
@@ -11,6 +12,7 @@ import { PRESSURE_RULES } from '../metrics/pressureMonitor.ts'
 import { WARN_BEFORE_EXPIRY_MS } from '../siteChecks/diagnoseSite.ts'
 import { FAILURES_TO_CONFIRM } from '../siteChecks/siteMonitor.ts'
 import { defaultAlertRules } from './defaultRules.ts'
+import { FINAL_FAILURE_DELAY_MS } from './evaluateRules.ts'
 import type { FindingKind } from './observation.ts'
 
 const listPressureLimits = (kind: keyof typeof PRESSURE_RULES): number[] => [
@@ -25,6 +27,7 @@ const FINDING_THRESHOLDS: Partial<Record<FindingKind, number[]>> = {
   crashLooping: [MIN_LOOP_EXITS, LOOP_WINDOW_MS / MINUTE_MS],
   memoryFull: listPressureLimits('memoryFull'),
   memoryNearLimit: listPressureLimits('memoryNearLimit'),
+  serviceDegraded: [MAX_DOWNTIME_MS / MINUTE_MS, FINAL_FAILURE_DELAY_MS / 1000],
   shareFull: [NEARLY_FULL_PERCENT, PLENTY_FREE_BYTES / 1024 ** 3],
   siteCertificate: [WARN_BEFORE_EXPIRY_MS / DAY_MS],
   siteDown: [FAILURES_TO_CONFIRM],

@@ -51,7 +51,7 @@ const MIN_DELAYS_MS: Partial<Record<FindingKind, number>> = {
 }
 
 /** A failure can look final for one poll, until Swarm creates the next task. */
-const FINAL_FAILURE_DELAY_MS = 10_000
+export const FINAL_FAILURE_DELAY_MS = 10_000
 
 export function evaluateRules(
   rules: readonly AlertRule[],
