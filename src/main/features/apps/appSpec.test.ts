@@ -260,6 +260,13 @@ describe('trust in forwarded headers', () => {
     expect(readTrust(change(existing, {}, { ...python, versions }))).toBe('*')
   })
 
+  it('does not start with a deploy while an existing app has a published port', () => {
+    const existing = { ...change(direct, { domain }), TaskTemplate: direct.TaskTemplate }
+    const versions = record.versions.map((version) => ({ ...version, at: '2026-12-02T10:00:00.000Z' }))
+    expect(readTrust(change(existing, { domain }, { ...python, versions }))).toBeUndefined()
+    expect(readTrust(change(existing, { domain }))).toBe('*')
+  })
+
   it('warns once if a published port bypasses Traefik', () => {
     const both = change(direct, { domain })
     expect(warnAboutDirectAccess(direct, both)).toHaveLength(1)

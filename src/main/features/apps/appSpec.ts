@@ -12,7 +12,7 @@ import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } fro
 import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { buildHealthCheck, type HealthCheck } from './healthCheck.ts'
 import type { ImageCapabilities } from './healthCheckSupport.ts'
-import { withProxyVariables } from './proxyVariables.ts'
+import { readProxyVariables, withProxyVariables } from './proxyVariables.ts'
 import {
   noAddress,
   portKey,
@@ -163,8 +163,12 @@ export function withSettings(
   }
   if (networks !== null) next = withNetworks(next, networks, getProxyNetwork(labelsOf(next)))
   const isDeploy = record.versions[0]?.at !== previousRecord?.versions[0]?.at
+  // Visitors can forge the headers on a published port, and only a change of the address warns about that.
+  const changesAddress = !isDeploy && (address ?? domain) !== undefined
+  const mayTrust =
+    !previousRecord || changesAddress || !hasPublishedPort(next) || readProxyVariables(next).length > 0
   // Other changes, such as turning on auto-deploy, must not restart an app that lacks the variables.
-  if (isDeploy || env !== undefined || nextAddress !== undefined)
+  if (mayTrust && (isDeploy || env !== undefined || nextAddress !== undefined))
     next = withProxyVariables(next, record, labelsOf(next)['traefik.enable'] === 'true')
   return withRecord(withValidUpdateOrder(next), { ...record, pinnedTo })
 }
