@@ -149,3 +149,9 @@ it('shows the cause of a later deploy that paused', () => {
   audit.settle(2, 'paused', 'Another cause')
   expect(check()).toMatchObject([{ because: 'Another cause' }])
 })
+
+it('ends a failed conversion once its project has returned to Compose', () => {
+  record('stack.deploy')
+  record('compose.restore', 'converged')
+  expect(check()).toEqual([])
+})

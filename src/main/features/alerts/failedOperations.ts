@@ -106,12 +106,15 @@ function listFailures(audit: AuditLog, connectionId: string): FailureEntry[] {
   })
 }
 
+const removesTarget = ({ what }: AuditEntry): boolean =>
+  what.endsWith('.remove') || what === 'compose.restore'
+
 function findEnd({ what }: AuditEntry, successes: readonly AuditEntry[]): FailureEntry['failure']['end'] {
   const retries = [DEPLOY_ACTIONS, UPDATE_ACTIONS].find((kinds) => kinds.has(what)) ?? new Set([what])
   if (successes.some((each) => retries.has(each.what))) return 'recovered'
   // Other failures are outdated by any later success. A restart, however, replaces neither a deploy nor a backup.
   const needsRetry = DEPLOY_ACTIONS.has(what) || what.startsWith('backup.')
-  return successes.some((each) => !needsRetry || each.what.endsWith('.remove')) ? 'removed' : undefined
+  return successes.some((each) => !needsRetry || removesTarget(each)) ? 'removed' : undefined
 }
 
 function describeFailure(entry: FailureEntry, operations: readonly Operation[]): Failure {
