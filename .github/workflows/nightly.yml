@@ -1,5 +1,5 @@
 # Runs every night: `npm run test:all` (one runner per part), `npm run test:package` and `npm run test:templates`.
-# It also lists outdated images, and audits the npm packages.
+# It also runs the VM tests on Engine 20.10, lists outdated images, and audits the npm packages.
 name: nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -85,6 +85,8 @@ jobs:
       fail-fast: false
       matrix:
         part: ${{ fromJSON(needs.parts.outputs.names) }}
+        # An entry that changes `part` adds a job.
+        include: [{ part: vm-20.10 }]
     name: ${{ matrix.part }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -109,7 +111,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: { init-shell: none, generate-run-shell: false }
       - run: npm run test:all -- "$PART"
+        if: matrix.part != 'vm-20.10'
         env: { PART: '${{ matrix.part }}' }
+      - run: LAB_SYSTEM=local npm run test:vm
+        if: matrix.part == 'vm-20.10'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
         with: { name: 'test-results-${{ matrix.part }}', path: test-results, retention-days: 7 }

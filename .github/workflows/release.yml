@@ -1,5 +1,5 @@
-# A tag v1.2.3 builds the installers on the three systems and the command-line package, tests each of them, and creates a draft
-# release for a person to publish.
+# A tag v1.2.3 builds the installers on the three systems and the command-line package, and tests each of them. If
+# `npm run test:release` also passes, it creates a draft release for a person to publish.
 name: release
 on:
   push: { tags: ['v*'] }
@@ -8,6 +8,34 @@ permissions:
   contents: read
 
 jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    # The lab needs root, network namespaces and a real disk, because overlay2 does not work on overlayfs.
+    # In a private cgroup namespace, the job's processes occupy the root cgroup, which then cannot delegate limits.
+    container:
+      image: debian:12
+      options: --privileged --cgroupns=host
+      volumes: ['/mnt/lab:/var/tmp']
+    steps:
+      - name: Install Git and the programs that unit tests use
+        env: { DEBIAN_FRONTEND: noninteractive }
+        run: |
+          apt-get update -q
+          apt-get install -q -y --no-install-recommends ca-certificates curl git openssh-client procps wget
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24 }
+      - run: npm ci
+      # The tests install SeaweedFS, restic and Traefik from conda-forge.
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with: { init-shell: none, generate-run-shell: false }
+      - run: npm run test:release
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: failure()
+        with: { name: test-results, path: test-results, retention-days: 7 }
+
   installers:
     strategy:
       matrix:
@@ -105,13 +133,13 @@ jobs:
 
   draft:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: [installers, package]
+    needs: [check, installers, package]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
-        with: { path: dist, merge-multiple: true }
+        with: { pattern: '{installers-*,package}', path: dist, merge-multiple: true }
       - name: Write the checksums and open a draft
         env:
           GH_TOKEN: ${{ github.token }}

@@ -54,7 +54,7 @@ const jobs = [
     : backupFiles.map((file) => fileJob(run, file, { grep, storage: 'incremental' }))),
   ...(includes('engines') ? engines.flatMap((engine) => engineJobs(run, engine)) : []),
   ...(includes('package') ? [packageJob(run)] : []),
-  ...(includes('vm') ? [vmJob] : []),
+  ...(includes('vm') ? [vmJob()] : []),
 ]
 await run.installPackages()
 process.stdout.write(`Running ${jobs.length} jobs, ${labs} at a time\n`)

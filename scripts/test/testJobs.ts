@@ -1,5 +1,6 @@
 // Defines the jobs of the test queue. Each test file that needs a swarm gets a new swarm, so that a file cannot
 // affect later files. Starting a swarm takes only seconds.
+import { basename } from 'node:path'
 import { needsVirtualDisplay } from '../../e2e/electron/display.ts'
 import { isOnPath } from '../lab/debianPackages.ts'
 import { root } from '../nodeVersion.mjs'
@@ -74,24 +75,44 @@ export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
   fileJob(run, 'src/main/server/rest/workflows.lab.ts', { engine }),
 ]
 
+/** The tests of actions that can destroy data. */
+export const dataJobs = (run: TestRun): TestJob[] => [
+  ...filesTagged('data').map((file) => fileJob(run, file, { tag: 'data' })),
+  ...filesTagged('incrementalData').map((file) =>
+    fileJob(run, file, { tag: 'incrementalData', storage: 'incremental' }),
+  ),
+]
+
 export const packageJob = (run: TestRun): TestJob => ({
   name: 'package',
   estimatedSeconds: 500,
   run: async () => {
     await Promise.all([run.build(), run.specHosts(), run.makeBases(['sid', 'server'])])
     const env = await run.allowOwnLabs()
-    return await withDisplay(() => runScript('testPackage', env))
+    return await withDisplay(() => runScript('testPackage', { env }))
   },
 })
 
 /** Takes three worker slots, because the VM uses a whole core at a high priority. */
-export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 4800, slots: 3, run: () => runScript('testVm') }
+export const vmJob = (files: readonly string[] = []): TestJob => ({
+  name: files.length === 0 ? 'vm' : `vm (${files.map((file) => basename(file)).join(', ')})`,
+  estimatedSeconds: 2400,
+  slots: 3,
+  run: () => runScript('testVm', { args: files }),
+})
 
-async function runScript(script: string, env: LabEnvironment = {}): Promise<Outcome> {
-  const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', `test/${script}`], {
-    cwd: root,
-    env: { ...process.env, ...env },
-  })
+export async function runScript(
+  script: string,
+  { args = [], env }: { readonly args?: readonly string[]; readonly env?: LabEnvironment },
+): Promise<Outcome> {
+  const { code, output, stdout } = await runProgram(
+    process.execPath,
+    ['scripts/run.mjs', `test/${script}`, ...args],
+    {
+      cwd: root,
+      env: { ...process.env, ...env },
+    },
+  )
   return { counts: applyExitCode(code, parseSummary(stdout)), output }
 }
 

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { zeroCounts } from './testReports.ts'
 import { TestResults } from './testResults.ts'
-import { failure, requireTests, skipped } from './testRunners.ts'
+import { failIfSkipped, failure, requireTests, skipped } from './testRunners.ts'
 
 const empty = { counts: zeroCounts, output: '' }
 const passed = { counts: { ...zeroCounts, passed: 1 }, output: '' }
@@ -35,6 +35,12 @@ test('a test group without tests fails, unless --grep filtered them out', () => 
   expect(requireTests(empty, { tag: 'core' }).counts.failed).toBe(1)
   expect(requireTests(empty, { grep: 'drain' })).toBe(empty)
   expect(requireTests(passed, {})).toBe(passed)
+})
+
+test('a required job fails if all its tests were skipped', () => {
+  const partlySkipped = { ...passed, counts: { ...passed.counts, skipped: 1 } }
+  expect(failIfSkipped(skipped).counts.failed).toBe(1)
+  expect(failIfSkipped(partlySkipped)).toBe(partlySkipped)
 })
 
 test('prints the output of a failure immediately', () => {

@@ -41,6 +41,11 @@ export function requireTests(outcome: Outcome, { grep }: RunnerOptions): Outcome
     : outcome
 }
 
+export const failIfSkipped = (outcome: Outcome): Outcome =>
+  outcome.counts.passed + outcome.counts.failed === 0
+    ? { ...outcome, ...failure(`${outcome.output}\nThis job is required, but all its tests were skipped.`) }
+    : outcome
+
 interface RunnerOptions {
   /** Extra environment variables. */
   readonly env?: Readonly<Record<string, string>>

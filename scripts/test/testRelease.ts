@@ -1,0 +1,33 @@
+// `npm run test:release`: the check before a release. It fails if the lab, the VM or Electron is unavailable.
+// A failure does not stop the run.
+//   npm run test:release -- --labs 2    how many files run at a time
+import { parseArgs } from 'node:util'
+import { vmPackages } from '../lab/debianPackages.ts'
+import { dataJobs, fileJob, packageJob, runScript, vmJob } from './testJobs.ts'
+import { parseLabCount, runQueue } from './testQueue.ts'
+import { TestRun } from './testRun.ts'
+import { failIfSkipped } from './testRunners.ts'
+
+const { values } = parseArgs({ options: { labs: { type: 'string', default: '4' } } })
+const labs = parseLabCount(values.labs)
+
+const run = new TestRun({ strict: true, packages: vmPackages })
+const jobs = [
+  ...dataJobs(run),
+  fileJob(run, 'e2e/specs/gettingStarted.spec.ts'),
+  fileJob(run, 'e2e/specs/stacks/composeProject.spec.ts'),
+  fileJob(run, 'e2e/specs/stacks/convertProject.spec.ts'),
+  fileJob(run, 'src/main/features/problems/existingSwarm.lab.ts'),
+  vmJob([
+    'src/main/features/storage/shares/shares.vm.ts',
+    'src/main/features/nodes/network/routingMesh.vm.ts',
+  ]),
+  packageJob(run),
+].map((job) => ({ ...job, run: () => job.run().then(failIfSkipped) }))
+
+await run.installPackages()
+console.log(`Running test:full, and then ${jobs.length} jobs, ${labs} at a time`)
+// This step runs first and alone, because it empties test-results and uses every core.
+await run.part('test:full', () => runScript('test', { args: ['--only', 'full'] }))
+await runQueue(run, jobs, labs)
+run.end(`The release check took ${(process.uptime() / 60).toFixed(1)} minutes.`)
