@@ -1,4 +1,3 @@
-import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, beforeAll, expect, it } from 'vitest'
 import { getPath } from '../../../../shared/util/json.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
@@ -9,7 +8,7 @@ import {
   type FakeRequest,
   type FakeResponse,
 } from '../../../../testing/engine/fakeEngine.ts'
-import { startFastClock } from '../../../../testing/fastClock.ts'
+import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { runDeploySteps } from './deploySteps.ts'
 import type { PendingPlan, DesiredService } from '../plan/pendingPlans.ts'
@@ -167,10 +166,10 @@ it('stops sending after an error, and reports the outcome of in-flight requests'
   const { error } = await deploy(services, async ({ body }) => {
     const name = /"Name":"(\w+)"/.exec(JSON.stringify(body))?.[1] ?? ''
     if (name === 'lost') return { status: 500, body: { message: 'context deadline exceeded' } }
-    await wait(100)
+    await sleep(100)
     if (name === 'bad') return { status: 400, body: { message: 'invalid mount' } }
     // Delay the response for longer than the service poll interval.
-    if (name === 'slow') await wait(1500)
+    if (name === 'slow') await sleep(1500)
     if (name === 'slow') isSent = true
     return { status: 201, body: { ID: `id-${name}` } }
   })
@@ -185,7 +184,7 @@ it('stops waiting for tasks after an error', async () => {
     services,
     async ({ body }) => {
       if (JSON.stringify(body).includes('"Name":"sick"')) return { status: 201, body: { ID: 'id-sick' } }
-      await wait(100)
+      await sleep(100)
       return { status: 400, body: { message: 'invalid mount' } }
     },
     1,
