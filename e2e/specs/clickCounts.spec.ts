@@ -113,7 +113,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
     await expect(tray).toContainText('Rolling back shop_web')
   })
 
-  await task('add a node', 3, async (mouse) => {
+  await task('show the join command', 3, async (mouse) => {
     await mouse.click(sidebarLink('Nodes'))
     await mouse.click(button('Add a node…'))
     await mouse.click(button(/^With a join command/, dialog))

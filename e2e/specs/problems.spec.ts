@@ -1,6 +1,6 @@
 import { expect, test } from '../fixtures/cluster.ts'
 
-test('every place shows the same number of problems, before and after muting', async ({
+test('Overview, the bell and the cluster list count the same problems, before and after muting', async ({
   faultyDemo: demo,
 }) => {
   const { page } = demo

@@ -3,12 +3,12 @@
 //   npm run test:all -- storage nodes          only these parts; --list prints their names
 //   npm run test:all -- backups/restore.lab.ts only files whose path contains this text (must include a dot or slash)
 //   npm run test:all -- nodes --grep "drain"   only tests whose name matches
-//   npm run test:all -- --storage incremental  only the backup tests, with this kind of storage (or full)
+//   npm run test:all -- --storage incremental  only INCREMENTAL_FILES, with this kind of storage (or full)
 //   npm run test:all -- --labs 2               how many files run at a time
 import { parseArgs } from 'node:util'
 import { labPackages, vmPackages } from '../lab/debianPackages.ts'
 import { engineJobs, engines, fileJob, packageJob, vmJob } from './testJobs.ts'
-import { isSelected, partOf, testFiles, usesLabDestination } from './testParts.ts'
+import { INCREMENTAL_FILES, isSelected, partOf, testFiles } from './testParts.ts'
 import { parseLabCount, runQueue } from './testQueue.ts'
 import { TestRun } from './testRun.ts'
 
@@ -45,7 +45,7 @@ const includes = (part: string): boolean =>
 
 const run = new TestRun({ packages: { ...labPackages, ...(includes('vm') ? vmPackages : {}) } })
 const selected = files.filter((file) => isSelected(file, selectors))
-const backupFiles = selected.filter(usesLabDestination)
+const backupFiles = INCREMENTAL_FILES.filter((file) => isSelected(file, selectors))
 const regularFiles = storage === undefined ? selected : backupFiles
 const jobs = [
   ...(storage === 'incremental' ? [] : regularFiles.map((file) => fileJob(run, file, { grep }))),

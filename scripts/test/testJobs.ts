@@ -13,7 +13,6 @@ import { type Outcome, playwright, skipped, vitest } from './testRunners.ts'
 
 /** The engines that `test:engines` covers in addition to the default lab. */
 export const engines = [
-  { name: 'overlay2', systems: ['sid-overlay2'] },
   { name: 'mixed', systems: ['sid', 'trixie', 'sid-overlay2'] },
   { name: '20.10', systems: ['local'] },
 ] as const

@@ -21,7 +21,7 @@ const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['transfer/', 'connections'],
   ['state/', 'services'],
   ['operations/swarmActions', 'cluster'],
-  ['operations/interruptedMigration', 'storage'],
+  ['operations/dataPlacementAfterCrash', 'storage'],
   ['operations/operations', 'services'],
   ['operations/', 'nodes'],
   ['images/', 'stacks'],
@@ -65,8 +65,17 @@ export const filesTagged = (tag: string): string[] =>
 export const hasTag = (source: string, tag: string): boolean =>
   new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]|@${tag}['" ]`).test(source)
 
-/** Such a file runs twice: with full backups, and with incremental backups. */
-export const usesLabDestination = (file: string): boolean => readSource(file).includes('/labDestination.ts')
+/** These files reach code that only incremental backups use, so they run with both kinds of storage. */
+export const INCREMENTAL_FILES = [
+  'src/main/features/backups/backups.lab.ts',
+  'src/main/features/backups/dumps.lab.ts',
+  'src/main/features/backups/hostFolders.lab.ts',
+  'src/main/features/backups/lostWorker.lab.ts',
+  'src/main/features/backups/restore.lab.ts',
+  'src/main/features/backups/sqlite/sqlite.lab.ts',
+  'src/main/features/backups/statuses.lab.ts',
+  'src/main/features/clusterRebuild/rebuildHostFolders.lab.ts',
+]
 
 export interface Requirements {
   /** `provided`: the test runner starts a three-node swarm for the file. `own`: the file starts its own servers. */

@@ -10,7 +10,9 @@ test('builds and runs an app from only a repository path', async ({ swarmdeck })
   writeFileSync(join(repository, 'package.json'), '{ "scripts": { "start": "node server.js" } }')
   writeFileSync(join(repository, '.env.example'), 'GREETING=hello\nAPI_KEY=\n')
   const git = (...args: string[]) =>
-    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=mia@lab', ...args], { cwd: repository })
+    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=mia@example.com', ...args], {
+      cwd: repository,
+    })
   git('init', '-q')
   git('add', '--all')
   git('commit', '-q', '-m', 'Print return labels')

@@ -1,5 +1,5 @@
-// A backup destination that a lab test can inspect and damage without Swarmdeck. `test:all` runs each file that
-// imports this module twice: with full backups, and with incremental backups.
+// A backup destination that a lab test can inspect and damage without Swarmdeck. `test:all` runs each file in
+// `INCREMENTAL_FILES` twice: with full backups, and with incremental backups.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, posix } from 'node:path'

@@ -1,3 +1,4 @@
+// SWARMDECK_SIMULATION selects scenarios with a regular expression.
 import { test } from 'vitest'
 import { HOUR_MS } from '../../shared/util/unitSizes.ts'
 import { expectScenariosToPass } from './spawnSimulation.ts'

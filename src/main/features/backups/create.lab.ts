@@ -5,11 +5,7 @@ import { action as actionSchema, type ActionInput } from '../../../shared/action
 import type { Operation } from '../../../shared/state/operation.ts'
 import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
-import {
-  isIncremental,
-  type LabDestination,
-  openDestination,
-} from '../../../testing/backups/labDestination.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { compressedExec, findCompressor } from '../../core/transfer/compressOnNode.ts'
@@ -160,42 +156,38 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     expect(await storage.listBackups('moved')).toHaveLength(1)
   })
 
-  it.skipIf(isIncremental)(
-    'stores the same archive whether the node has zstd, only gzip, or neither',
-    async () => {
-      createVolume(2, 'text')
-      onNode(2, `yes 'a line of text' | head -c 20000000 >${pathOf('text')}/file`)
-      const sent = (): number =>
-        Number(/bytes.*\n\s*(\d+)[^\n]*$/.exec(onNode(2, 'ip -s link show eth0'))?.[1])
-      async function backUp() {
-        // Reconnect, because the list of a node's programs is cached for each connection.
-        await lab.app.handlers.connections.disconnect({ id: lab.connectionId }, lab.context)
-        await lab.app.handlers.connections.connect({ id: lab.connectionId }, lab.context)
-        const before = sent()
-        await expectSuccess(backupOf('text'))
-        const { archive, bytes } = await readNewest('text')
-        expect(bytes).toBe(archive.length)
-        return { archive, isCompressed: sent() - before < archive.length / 2 }
-      }
-      const hide = (program: string): void => {
-        const path = onNode(2, `readlink -f "$(command -v ${program})"`)
-        onNode(2, `mv ${path} ${path}.hidden`)
-        onTestFinished(() => void onNode(2, `mv ${path}.hidden ${path}`))
-      }
-      const zstd = await backUp()
-      hide('zstd')
-      // Limit the bandwidth, because gzip is used only on a slow connection.
-      onNode(2, 'tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
-      onTestFinished(() => void onNode(2, 'tc qdisc del dev eth0 root'))
-      const gzip = await backUp()
-      hide('gzip')
-      const plain = await backUp()
-      expect([zstd, gzip, plain].map(({ isCompressed }) => isCompressed)).toEqual([true, true, false])
-      expect([zstd.archive.equals(plain.archive), gzip.archive.equals(plain.archive)]).toEqual([true, true])
-    },
-  )
+  it('stores the same archive whether the node has zstd, only gzip, or neither', async () => {
+    createVolume(2, 'text')
+    onNode(2, `yes 'a line of text' | head -c 20000000 >${pathOf('text')}/file`)
+    const sent = (): number => Number(/bytes.*\n\s*(\d+)[^\n]*$/.exec(onNode(2, 'ip -s link show eth0'))?.[1])
+    async function backUp() {
+      // Reconnect, because the list of a node's programs is cached for each connection.
+      await lab.app.handlers.connections.disconnect({ id: lab.connectionId }, lab.context)
+      await lab.app.handlers.connections.connect({ id: lab.connectionId }, lab.context)
+      const before = sent()
+      await expectSuccess(backupOf('text'))
+      const { archive, bytes } = await readNewest('text')
+      expect(bytes).toBe(archive.length)
+      return { archive, isCompressed: sent() - before < archive.length / 2 }
+    }
+    const hide = (program: string): void => {
+      const path = onNode(2, `readlink -f "$(command -v ${program})"`)
+      onNode(2, `mv ${path} ${path}.hidden`)
+      onTestFinished(() => void onNode(2, `mv ${path}.hidden ${path}`))
+    }
+    const zstd = await backUp()
+    hide('zstd')
+    // Limit the bandwidth, because gzip is used only on a slow connection.
+    onNode(2, 'tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
+    onTestFinished(() => void onNode(2, 'tc qdisc del dev eth0 root'))
+    const gzip = await backUp()
+    hide('gzip')
+    const plain = await backUp()
+    expect([zstd, gzip, plain].map(({ isCompressed }) => isCompressed)).toEqual([true, true, false])
+    expect([zstd.archive.equals(plain.archive), gzip.archive.equals(plain.archive)]).toEqual([true, true])
+  })
 
-  it.skipIf(isIncremental)('runs a dump command through the CLI of the node, and can cancel it', async () => {
+  it('runs a dump command through the CLI of the node, and can cancel it', async () => {
     const container = dockerOn(2, 'run', '--detach', IMAGE)
     onTestFinished(() => void dockerOn(2, 'rm', '--force', container))
     const deps = await labDeps()

@@ -9,11 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { testApp } from '../../../testing/appFixture.ts'
-import {
-  isIncremental,
-  type LabDestination,
-  openDestination,
-} from '../../../testing/backups/labDestination.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
@@ -125,19 +121,16 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     })
   })
 
-  it.skipIf(isIncremental)(
-    'restarts Docker on a manager where it was stopped for a Raft backup',
-    async () => {
-      const { child, output, exited, post } = await startHost()
-      await post('api/actions', { kind: 'swarm.backup', node: 'node1', consent: true })
-      await eventually(() => expect(docker('version')).rejects.toThrow())
-      child.kill('SIGTERM')
-      expect(await exited, output.stderr).toBe(0)
-      expect(output.stderr).toContain('canceling running work')
-      expect(await docker('node', 'ls', '--format', '{{.ManagerStatus}}')).toBe('Leader')
-      await docker('start', 'standalone')
-    },
-  )
+  it('restarts Docker on a manager where it was stopped for a Raft backup', async () => {
+    const { child, output, exited, post } = await startHost()
+    await post('api/actions', { kind: 'swarm.backup', node: 'node1', consent: true })
+    await eventually(() => expect(docker('version')).rejects.toThrow())
+    child.kill('SIGTERM')
+    expect(await exited, output.stderr).toBe(0)
+    expect(output.stderr).toContain('canceling running work')
+    expect(await docker('node', 'ls', '--format', '{{.ManagerStatus}}')).toBe('Leader')
+    await docker('start', 'standalone')
+  })
 
   it('lists the changes it could not revert, exits with code 1 and recovers at the next start', async () => {
     const { child, output, exited } = await startBackup('stop')

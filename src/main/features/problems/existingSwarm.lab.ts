@@ -1,5 +1,6 @@
 // A healthy swarm stays quiet, and each outage that resembles routine work raises one alert. Two apps with the
 // default rules watch and change the swarm: `admin` can log in to every node, and `guest` only to node1.
+// The shares are local bindfs mounts, and the calls of tools such as Portainer are imitated.
 import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

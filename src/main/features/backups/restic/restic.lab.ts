@@ -1,4 +1,4 @@
-// The ways in which restic differs from a full backup. The other lab tests of backups run against both.
+// The ways in which restic differs from a full backup. The tests in `INCREMENTAL_FILES` run against both.
 import { once } from 'node:events'
 import { createServer, request, type IncomingMessage } from 'node:http'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'

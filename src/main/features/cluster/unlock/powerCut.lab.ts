@@ -1,4 +1,5 @@
 // A power cut of three managers with autolock, reached through sudo, and a damaged Raft log.
+// Needs two CPUs. With one CPU and the lab's files in memory, Docker loses overlay networking at nearly every unlock.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
