@@ -53,7 +53,7 @@ describe('links', () => {
   })
 
   it.each([
-    ['/settings', 'install.html#settings'],
+    ['/settings', 'install.html#desktop-app'],
     ['/c/id/backups', 'backups.html'],
     ['/c/id/services/web/logs', 'monitoring.html#logs'],
     ['/c/id/nodes/node1?tab=metrics', 'monitoring.html#metrics'],

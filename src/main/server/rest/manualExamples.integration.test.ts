@@ -11,7 +11,7 @@ beforeAll(startFastClock)
 const manual = readFileSync(new URL('../../../../docs/api.md', import.meta.url), 'utf8')
   .replaceAll(/10\.0\.0\.\d+/g, '127.0.0.1')
   .replaceAll('nginx:stable', 'registry.lab:5000/web:1.0')
-const examples = [...manual.matchAll(/^\$ api '?([^\s']+)'?(?: -d '(.*)')?\n([^`]+)/gm)]
+const examples = [...manual.matchAll(/^\$ api '?([^\s']+)'?(?: -d '(.*)')?\n([^`$]*)/gm)]
 
 /** IDs, times and wording may differ, and the log's length depends on timing. */
 const toShape = (json: string): unknown =>
@@ -34,6 +34,8 @@ it('responds with the fields that the manual shows', async () => {
   expect(examples).toHaveLength(5)
   for (const [, route, body, response = ''] of examples) {
     const { text } = await sendRequest(host, body ? 'POST' : 'GET', `/api/${route}`, body && JSON.parse(body))
-    expect(toShape(text), text).toEqual(toShape(response))
+    // The manual shows only the first operation in full.
+    const converged = { success: true, data: expect.objectContaining({ state: 'converged' }) }
+    expect(toShape(text), text).toEqual(response === '' ? converged : toShape(response))
   }
 })

@@ -3,7 +3,7 @@ import { address } from '../../api/pageUrls.ts'
 
 function getManualTopic(url: string): string {
   if (url.startsWith('/setup/')) return 'setup'
-  if (url.startsWith(address.settings)) return 'install#settings'
+  if (url.startsWith(address.settings)) return 'install#desktop-app'
   const match = matchClusterPage(url)
   if (match === null) return 'getting-started'
   const { manual, manualByTab = {} } = match.page
