@@ -1,14 +1,16 @@
 // The number of problems at the top of Overview, followed by the state of the managers and tasks.
+import { Button } from '@mantine/core'
 import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { formatProblemCount } from '../../../shared/state/problem.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatExact, formatPlural } from '../../ui/format.ts'
+import { MuteMenu } from '../problems/MuteMenu.tsx'
 import { useProblems } from '../problems/useProblems.ts'
 import classes from '../problems/Problems.module.css'
 
 export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, health, services, live, asOf } = state
-  const { count, isLoaded } = useProblems()
+  const { rows, count, isLoaded } = useProblems()
   const running = services.reduce((sum, each) => sum + each.running, 0)
   return (
     <div className={classes.heading}>
@@ -22,6 +24,13 @@ export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
           {describeManagers(health.quorum)} · {formatPlural(running, 'task')} running
           {connection.stacks !== undefined && ' in your stacks'}
         </p>
+      )}
+      {count > 0 && (
+        <MuteMenu ids={rows.map(({ id }) => id)}>
+          <Button size="xs" variant="subtle" flex="none">
+            Mute all…
+          </Button>
+        </MuteMenu>
       )}
     </div>
   )

@@ -17,7 +17,6 @@ import { useNowSelector } from '../../ui/useNow.ts'
 import { usePinSuggestion } from '../dataPins/usePinSuggestion.ts'
 import { useExposure } from '../exposureReview/useExposure.ts'
 import { buildUncountedGroups, toListRow, type ListLine } from '../problems/listRows.ts'
-import { MuteMenu } from '../problems/MuteMenu.tsx'
 import { ProblemList } from '../problems/ProblemList.tsx'
 import { useProblems } from '../problems/useProblems.ts'
 import classes from '../problems/Problems.module.css'
@@ -91,8 +90,8 @@ export function Problems({ state, events }: ProblemsProps) {
   return (
     <section className={classes.panel} aria-label="Problems">
       <ProblemList label="Current problems" rows={current} />
-      <div className={classes.fold}>
-        {hasMore && (
+      {hasMore && (
+        <div className={classes.fold}>
           <button
             type="button"
             className={classes.toggle}
@@ -103,20 +102,13 @@ export function Problems({ state, events }: ProblemsProps) {
             {groups[0]?.rows[0]?.status === 'warn' && <StatusGlyph status="warn" size={13} />}
             {groups.map(({ label }) => label).join(' · ') || 'Suggestions'}
           </button>
-        )}
-        {canRestore && (
-          <Button size="xs" variant="subtle" onClick={() => setDismissedKinds([])}>
-            Restore {dismissedKinds.length} dismissed
-          </Button>
-        )}
-        {rows.length > 0 && (
-          <MuteMenu ids={rows.map(({ id }) => id)}>
-            <Button size="xs" variant="subtle" ml="auto">
-              Mute all…
+          {canRestore && (
+            <Button size="xs" variant="subtle" onClick={() => setDismissedKinds([])}>
+              Restore {dismissedKinds.length} dismissed
             </Button>
-          </MuteMenu>
-        )}
-      </div>
+          )}
+        </div>
+      )}
       {change.error !== null && <ErrorNotice error={errorData(change.error)} />}
       {isOpen &&
         groups.map((group) => (
