@@ -1,5 +1,6 @@
 // Measures the time from launching the desktop app until it shows the demo's overview page. The baseline is
 // an empty Electron window. Runs only on Linux.
+// BENCH_BASELINE names another built checkout to compare with. Such a run does not overwrite results/start.md.
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -43,10 +44,12 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     })
     const empty = program(join(scripts, 'emptyWindow.cjs'))
     const swarmdeck = program(session.appDir, '--demo')
+    const checkout = process.env['BENCH_BASELINE']
+    const baseline = checkout === undefined ? null : program(session.makeReadable(checkout), '--demo')
     // A warm-up run loads Electron into the disk cache.
     await withProfile(session, (folders) => measureStart(session, swarmdeck, folders))
     for (let round = 0; round < rounds; round += 1) {
-      for (const each of [empty, swarmdeck]) {
+      for (const each of [empty, swarmdeck, baseline ?? []].flat()) {
         await withProfile(session, async (folders) => {
           each.first.push(await measureStart(session, each, folders))
           // The second start is not counted. Chromium writes a page's compiled code to its cache during the
@@ -58,6 +61,10 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     }
     const text = formatReport(empty, swarmdeck, session.runtime.version)
     console.log(text)
+    if (baseline !== null) {
+      console.log(`${checkout}:\n\n${formatReport(empty, baseline, session.runtime.version)}`)
+      return
+    }
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
     writeFileSync(join(folder, 'start.md'), text)

@@ -74,6 +74,19 @@ test('the source follows the import rules', () => {
   expect(findViolations(sources)).toEqual([])
 })
 
+test('the backend starts without loading ssh2', () => {
+  const loaded = new Set(['main/app.ts'])
+  // The loop also visits the added files.
+  for (const file of loaded) {
+    const text = readFileSync(join(root, 'src', file), 'utf8')
+    for (const [, path = ''] of text.matchAll(/^(?:import|export) (?!type )[^'=]*from '([^']+)'/gm)) {
+      expect(path, file).not.toBe('ssh2')
+      if (path.startsWith('.')) loaded.add(posix.join(posix.dirname(file), path))
+    }
+  }
+  expect(loaded).toContain('main/core/core.ts')
+})
+
 test.each([
   "import { a } from '../app.ts'",
   "import type {\n  A,\n} from '../app.ts'",

@@ -17,3 +17,6 @@ contextBridge.exposeInMainWorld('swarmdeckWire', {
   onClosed: (listener: Listener) => listen('swarmdeck:closed', listener),
   getPath: (file: File) => webUtils.getPathForFile(file),
 })
+
+// The first access to storage waits for the main process. Do it now, before the main process loads the backend.
+void [localStorage.length, sessionStorage.length]

@@ -15,12 +15,6 @@ import { keychainSecrets } from '../core/store/keychain.ts'
 import { version } from '../core/version.ts'
 import { systemFetch } from './systemFetch.ts'
 
-/**
- * Delay before setting the V8 flags that keep the heap small. During startup, these flags would cause extra
- * garbage collections and invalidate the compile cache.
- */
-const V8_MEMORY_FLAGS_DELAY_MS = 2000
-
 export interface DesktopApplication extends App {
   /** The API client that the desktop shell uses. */
   readonly client: Client
@@ -54,7 +48,9 @@ export async function openApplication(
     fetch: systemFetch,
     isOnline: () => net.isOnline(),
   })
-  setTimeout(() => void import('../core/platform/v8MemoryFlags.ts'), V8_MEMORY_FLAGS_DELAY_MS)
+  // While the modules load, these flags would cause extra garbage collections. After a cluster has loaded, the
+  // heap has already grown.
+  await import('../core/platform/v8MemoryFlags.ts')
   const onInternalError = (method: string, error: unknown): void =>
     deps.log('error', `${method} failed`, { error })
   const windowContract = { ...contract, ...desktopContract }

@@ -5,7 +5,6 @@ import { app, Menu } from 'electron'
 import { loadAssets } from '../server/assets.ts'
 import { openLog } from '../core/log.ts'
 import { version } from '../core/version.ts'
-import { startBackground } from './systemIntegration.ts'
 import { createCommands } from './commands.ts'
 import { showMessage } from './dialogs.ts'
 import { acceptIpcTransports } from './ipcTransport.ts'
@@ -101,14 +100,10 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
   })
 
   if (!isHidden) windows.open(options.demo ? '/demo' : undefined)
-  startBackground({
-    application: await application,
-    windows,
-    tray,
-    showCluster,
-    log,
-    signal: lifecycle.exiting,
-  })
+  const opened = await application
+  // This module loads many shared schemas, which must not delay the window.
+  const { startBackground } = await import('./systemIntegration.ts')
+  startBackground({ application: opened, windows, tray, showCluster, log, signal: lifecycle.exiting })
 
   if (!isHidden) return void (await tray.ensureShown())
   for (let waited = 0; waited < TRAY_WAIT_SECONDS; waited += 1) {

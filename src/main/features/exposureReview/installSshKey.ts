@@ -11,7 +11,6 @@ import { ADD_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
 import { parseHostKey } from '../../core/ssh/hostKeys.ts'
-import { openPrivateKey, readPublicKey } from '../../core/ssh/privateKey.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 
 type InstallAction = ActionOf<'cluster.installSshKey'>
@@ -23,6 +22,8 @@ const NODE_TIMEOUT_MS = 90_000
  * belong to an older key.
  */
 async function readKeyLine({ keyFile, passphrase }: InstallAction, homeDir: string): Promise<string> {
+  // A static import would load ssh2 at startup.
+  const { openPrivateKey, readPublicKey } = await import('../../core/ssh/privateKey.ts')
   const path = expandPath(keyFile, homeDir)
   const blob = await openPrivateKey(path, passphrase ?? null, 0).then(
     (key) => key.getPublicSSH(),
