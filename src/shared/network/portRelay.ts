@@ -1,4 +1,5 @@
 // The labels of the port relay: two services of a stack that listen on one address of a node, which Swarm cannot do.
+import type { ServiceSpec } from '../services/dockerSpec.ts'
 import { getPath, textOf, type Json } from '../util/json.ts'
 
 /** `outer` on the service that listens on the node, and `inner` on the service in the stack's networks. */
@@ -38,7 +39,7 @@ export const readRelayedPorts = (labels: unknown): RelayedPort[] =>
         : []
     })
 
-export const isRelay = (spec: Json): boolean => getPath(spec, 'Labels', RELAY_LABEL) !== undefined
+export const isRelay = (spec: ServiceSpec): boolean => spec.Labels?.[RELAY_LABEL] !== undefined
 
 /**
  * The user did not write the relay's services, so a deploy removes them without pruning, unless they serve another orphan.

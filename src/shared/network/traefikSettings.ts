@@ -2,43 +2,44 @@
 import { isTraefik } from './proxyService.ts'
 import { getConfigPaths, parseTraefikArgs, parseTraefikEnv } from './traefikOptions.ts'
 import type { Service, TraefikSettings } from '../model/swarm/service.ts'
-import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
+import type { ContainerSpec, ServiceSpec } from '../services/dockerSpec.ts'
 import { parseBoolean } from './traefikDefinitions.ts'
 
-export function readRouteFacts(spec: Json): Pick<Service, 'traefik' | 'hasContainerRouters'> {
-  const container = recordOf(getPath(spec, 'TaskTemplate', 'ContainerSpec'))
-  const traefik = isTraefik(textOf(container['Image'])) ? readSettings(container) : null
-  const labels = recordOf(container['Labels'])
+export function readRouteFacts(spec: ServiceSpec): Pick<Service, 'traefik' | 'hasContainerRouters'> {
+  const container = spec.TaskTemplate?.ContainerSpec ?? {}
+  const traefik = isTraefik(container.Image ?? '') ? readSettings(container) : null
+  const labels = container.Labels ?? {}
   const hasContainerRouters =
-    parseBoolean(textOf(labels['traefik.enable'])) !== false &&
+    parseBoolean(labels['traefik.enable'] ?? '') !== false &&
     Object.keys(labels).some((key) => /^traefik\.\w+\.routers\./i.test(key))
   return { ...(traefik !== null && { traefik }), ...(hasContainerRouters && { hasContainerRouters }) }
 }
 
 /** Returns null if Traefik may read a configuration file, because it then ignores its arguments. */
-export function readTraefikOptions(container: Json): ReadonlyMap<string, string> | null {
+export function readTraefikOptions(container: ContainerSpec): ReadonlyMap<string, string> | null {
   const args = parseTraefikArgs(argsOf(container))
-  const options = args.size > 0 ? args : parseTraefikEnv(listOf(container['Env']).map(textOf))
+  const options = args.size > 0 ? args : parseTraefikEnv(container.Env ?? [])
   return options.has('configfile') || mayMountConfigFile(container) ? null : options
 }
 
-const argsOf = (container: Json): string[] =>
-  [...listOf(container['Command']), ...listOf(container['Args'])].map(textOf)
+const argsOf = (container: ContainerSpec): string[] => [
+  ...(container.Command ?? []),
+  ...(container.Args ?? []),
+]
 
-function mayMountConfigFile(container: Json): boolean {
+function mayMountConfigFile(container: ContainerSpec): boolean {
   const toAbsolute = (path: string): string => `/${path.replace(/^\.?\//, '')}/`.replace(/\/\/$/, '/')
-  const fileName = (each: unknown): string => textOf(getPath(each, 'File', 'Name'))
+  const files = [...(container.Configs ?? []), ...(container.Secrets ?? [])]
   const targets = [
-    ...listOf(container['Mounts']).map((mount) => textOf(getPath(mount, 'Target'))),
-    ...listOf(container['Configs']).map(fileName),
-    ...listOf(container['Secrets']).map(fileName),
+    ...(container.Mounts ?? []).map(({ Target }) => Target ?? ''),
+    ...files.map(({ File }) => File?.Name ?? ''),
   ].map(toAbsolute)
   return getConfigPaths([], [])
-    .map((path) => toAbsolute(path.replace(/^\./, () => textOf(container['Dir']))))
+    .map((path) => toAbsolute(path.replace(/^\./, () => container.Dir ?? '')))
     .some((path) => targets.some((target) => path.startsWith(target)))
 }
 
-function readSettings(container: Json): TraefikSettings | null {
+function readSettings(container: ContainerSpec): TraefikSettings | null {
   const options = readTraefikOptions(container)
   if (options === null) return null
   const keys = [...options.keys()]

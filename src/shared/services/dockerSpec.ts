@@ -38,7 +38,7 @@ type TaskSpec = Fields<{
   ForceUpdate: number
 }>
 
-type ContainerSpec = Fields<{
+export type ContainerSpec = Fields<{
   Image: string
   Labels: StringMap
   Command: readonly string[]
@@ -67,6 +67,8 @@ export type MountSpec = Fields<{
   Target: string
   ReadOnly: boolean
   VolumeOptions: Fields<{ NoCopy: boolean; Subpath: string; Labels: StringMap; DriverConfig: Driver }>
+  BindOptions: Fields<{ Propagation: string }>
+  TmpfsOptions: Fields<{ SizeBytes: number }>
 }>
 
 export type PortSpec = Fields<{

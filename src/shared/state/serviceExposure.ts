@@ -7,7 +7,7 @@ import type { Service } from '../model/swarm/service.ts'
 import { formatListener, isLoopbackAddress, readRelayedPorts } from '../network/portRelay.ts'
 import { parseBoolean } from '../network/traefikDefinitions.ts'
 import { readTraefikOptions } from '../network/traefikSettings.ts'
-import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
+import type { ContainerSpec, ServiceSpec } from '../services/dockerSpec.ts'
 import { readPorts, readSpecPairs } from '../services/serviceSettings.ts'
 
 type ExposureFacts = Pick<Service, 'mountsDockerSocket' | 'mountsHostPath' | 'openApiPort' | 'plainPasswords'>
@@ -36,19 +36,19 @@ const OFFICIAL_IMAGE = /^(?:[^/.:]*[.:][^/]*\/)?(?:library\/)?(\w+)(?:[:@][^/]*)
 export const containsDockerSocket = (source: string, isReadOnly: boolean): boolean =>
   /\/docker\.sock$|^(?:\/var)?\/run\/?$/.test(source) || (source === '/' && !isReadOnly)
 
-export function readExposureFacts(spec: Json): ExposureFacts {
-  const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
-  const variables = FILE_VARIABLES.get(OFFICIAL_IMAGE.exec(textOf(getPath(container, 'Image')))?.[1] ?? '')
+export function readExposureFacts(spec: ServiceSpec): ExposureFacts {
+  const container = spec.TaskTemplate?.ContainerSpec ?? {}
+  const variables = FILE_VARIABLES.get(OFFICIAL_IMAGE.exec(container.Image ?? '')?.[1] ?? '')
   const plainPasswords = (variables ?? []).filter((variable) =>
     readSpecPairs(spec, 'env').some(([name, value]) => name === variable && value !== ''),
   )
-  const mountsHostPath = listOf(getPath(container, 'Mounts')).some((mount) =>
-    /^\/(?!etc\/(?:localtime|timezone)$|usr\/share\/zoneinfo)/.test(textOf(getPath(mount, 'Source'))),
+  const mountsHostPath = container.Mounts?.some((mount) =>
+    /^\/(?!etc\/(?:localtime|timezone)$|usr\/share\/zoneinfo)/.test(mount.Source ?? ''),
   )
-  const mountsDockerSocket = listOf(getPath(container, 'Mounts')).some((mount) =>
-    containsDockerSocket(textOf(getPath(mount, 'Source')), getPath(mount, 'ReadOnly') === true),
+  const mountsDockerSocket = container.Mounts?.some((mount) =>
+    containsDockerSocket(mount.Source ?? '', mount.ReadOnly === true),
   )
-  const openApiPort = readOpenApiPort(recordOf(container))
+  const openApiPort = readOpenApiPort(container)
   return {
     ...(openApiPort !== null && { openApiPort }),
     ...(mountsHostPath && { mountsHostPath }),
@@ -57,16 +57,16 @@ export function readExposureFacts(spec: Json): ExposureFacts {
   }
 }
 
-function readOpenApiPort(container: Json): number | null {
-  const options = isTraefik(textOf(container['Image'])) ? readTraefikOptions(container) : null
+function readOpenApiPort(container: ContainerSpec): number | null {
+  const options = isTraefik(container.Image ?? '') ? readTraefikOptions(container) : null
   if (parseBoolean(options?.get('api.insecure')) !== true) return null
   return Number(/:(\d+)(?:\/tcp)?$/.exec(options?.get('entrypoints.traefik.address') ?? '')?.[1] ?? 8080)
 }
 
 /** Builds the input for the checks from a spec, so that a service can be checked before it is deployed. */
-export const toExposedService = (name: string, spec: Json): ExposedService => ({
+export const toExposedService = (name: string, spec: ServiceSpec): ExposedService => ({
   name,
-  image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+  image: spec.TaskTemplate?.ContainerSpec?.Image ?? '',
   labels: Object.fromEntries(readSpecPairs(spec, 'labels')),
   ports: readPorts(spec),
   ...readExposureFacts(spec),

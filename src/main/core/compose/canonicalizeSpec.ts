@@ -1,6 +1,6 @@
 // Normalizes a service spec by removing empty values and Docker's defaults. This makes it possible to compare
 // a spec that was sent to Docker with the spec that Docker returns.
-import type { Json } from './buildDeployRequests.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import {
   getPath,
   isRecord,
@@ -70,36 +70,28 @@ const sortKeyOf = (path: readonly string[], item: unknown): string =>
   path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stableStringify(item)
 
 /** @param networks used to replace network IDs in the spec with names */
-export function canonicalizeSpec(spec: Json, networks: NetworkNames): Json {
-  let result = recordOf(prune('', spec, false))
-  const replicated = recordOf(spec['Mode'])['Replicated']
-  const mode = recordOf(spec['Mode'])
-  if (isRecord(replicated) || Object.values(mode).every((each) => each === null || each === undefined)) {
-    result = withPath(result, ['Mode'], { Replicated: { Replicas: getPath(replicated, 'Replicas') ?? 1 } })
+export function canonicalizeSpec(spec: ServiceSpec, networks: NetworkNames): ServiceSpec {
+  let result: ServiceSpec = recordOf(prune('', spec, false))
+  const mode = spec.Mode ?? {}
+  if (mode.Replicated || Object.values(mode).every((each) => each === null || each === undefined))
+    result = { ...result, Mode: { Replicated: { Replicas: mode.Replicated?.Replicas ?? 1 } } }
+  if (mode.ReplicatedJob) {
+    const MaxConcurrent = mode.ReplicatedJob.MaxConcurrent ?? 1
+    const TotalCompletions = mode.ReplicatedJob.TotalCompletions ?? MaxConcurrent
+    result = { ...result, Mode: { ReplicatedJob: { MaxConcurrent, TotalCompletions } } }
   }
-  const job = mode['ReplicatedJob']
-  if (isRecord(job)) {
-    const maxConcurrent = job['MaxConcurrent'] ?? 1
-    const counts = {
-      MaxConcurrent: maxConcurrent,
-      TotalCompletions: job['TotalCompletions'] ?? maxConcurrent,
-    }
-    result = withPath(result, ['Mode'], { ReplicatedJob: counts })
-  }
-  if (getPath(result, 'EndpointSpec', 'Mode') === 'vip')
-    result = withPath(result, ['EndpointSpec', 'Mode'], undefined)
-  if (isRecord(result['EndpointSpec']) && Object.keys(result['EndpointSpec']).length === 0) {
+  if (result.EndpointSpec?.Mode === 'vip') result = withPath(result, ['EndpointSpec', 'Mode'], undefined)
+  if (result.EndpointSpec && Object.keys(result.EndpointSpec).length === 0)
     result = withPath(result, ['EndpointSpec'], undefined)
-  }
   // Keep the restart policy even if it has only default values, because adding or removing the policy makes
   // Docker restart the tasks.
-  if (isRecord(getPath(spec, 'TaskTemplate', 'RestartPolicy'))) {
-    const condition = ['TaskTemplate', 'RestartPolicy', 'Condition']
-    result = withPath(result, condition, getPath(result, ...condition) ?? 'any')
+  if (spec.TaskTemplate?.RestartPolicy) {
+    const condition = result.TaskTemplate?.RestartPolicy?.Condition ?? 'any'
+    result = withPath(result, ['TaskTemplate', 'RestartPolicy', 'Condition'], condition)
   }
-  const uses = listOf(getPath(result, 'TaskTemplate', 'Networks')).map((use) => {
-    const target = textOf(getPath(use, 'Target'))
-    return { ...recordOf(use), Target: networks.get(target) ?? target }
+  const uses = (result.TaskTemplate?.Networks ?? []).map((use) => {
+    const target = use.Target ?? ''
+    return { ...use, Target: networks.get(target) ?? target }
   })
   if (uses.length > 0) result = withPath(result, ['TaskTemplate', 'Networks'], uses)
   for (const [list, id] of [
@@ -160,11 +152,10 @@ function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
  * template and the ports. Placement is not compared, because Swarm keeps a task running as long as its node
  * is still eligible.
  */
-export function restartsTasks(before: Json, after: Json): boolean {
-  const fingerprint = (spec: Json): string =>
-    stableStringify([
-      withPath(recordOf(spec['TaskTemplate']), ['Placement'], undefined),
-      recordOf(spec['EndpointSpec']),
-    ])
+export function restartsTasks(before: ServiceSpec, after: ServiceSpec): boolean {
+  const fingerprint = ({ TaskTemplate, EndpointSpec }: ServiceSpec): string => {
+    const { Placement: _, ...template } = TaskTemplate ?? {}
+    return stableStringify([template, EndpointSpec ?? {}])
+  }
   return fingerprint(before) !== fingerprint(after)
 }

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ServiceData, TaskNeeds } from '../../../shared/model/swarm/service.ts'
+import { recordOf } from '../../../shared/util/json.ts'
 import { getServiceData, mountsRecord } from '../../core/state/records/mountsRecord.ts'
 import { requirementsRecord } from '../../core/state/records/placementRequirementsRecord.ts'
 
@@ -76,7 +77,7 @@ export function summarizeSpec(raw: unknown): SpecSummary {
     env: container?.Env ?? [],
     constraints: parsed.TaskTemplate?.Placement?.Constraints ?? [],
     needs: specWithNeeds.parse(raw).TaskTemplate,
-    ...getServiceData(mounts, raw),
+    ...getServiceData(mounts, recordOf(raw)),
     volumes: mounts.filter((mount) => mount.Type === 'volume').map((mount) => mount.Source),
     update: policyOf(parsed.UpdateConfig),
     rollback: policyOf(parsed.RollbackConfig),

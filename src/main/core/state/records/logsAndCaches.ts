@@ -1,6 +1,6 @@
 // Recognizes named volumes and host folders that a service can leave behind. They are still backed up and moved.
 import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
-import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { backupLabel } from '../../../../shared/databases/databaseStorage.ts'
 import type { MountFacts } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
@@ -12,12 +12,12 @@ const DURABLE =
   /kafka|zookeeper|redpanda|pulsar|bookkeeper|rabbitmq|activemq|artemis|jetstream|mosquitto|emqx|postgres|mysql|mariadb|mongo|(?:bin|commit|data|op|redo|relay|trans|txn?)[-_]?log|(?<![a-z])(?:wal|xlog|raft|nats|zk|redis|valkey|etcd|bind|db|database|transactions?)(?![a-z])/i
 
 /** Returns the sources that the service mounts only for logs or caches. */
-export function findLogsAndCaches(mounts: readonly MountFacts[], spec: unknown): string[] {
+export function findLogsAndCaches(mounts: readonly MountFacts[], spec: ServiceSpec): string[] {
   const isCandidate = ({ source, target }: MountFacts): boolean =>
     LOG_OR_CACHE.test(cleanPath(target)) && !DURABLE.test(`${source} ${target}`)
   if (!mounts.some(isCandidate)) return []
-  const image = textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
-  const labels = { [backupLabel]: textOf(recordOf(getPath(spec, 'Labels'))[backupLabel]) }
+  const image = spec.TaskTemplate?.ContainerSpec?.Image ?? ''
+  const labels = { [backupLabel]: spec.Labels?.[backupLabel] ?? '' }
   if (isDatabaseImage({ image, labels }) || DURABLE.test(image.replace(/[:@][^/]*$/, ''))) return []
   return [...Map.groupBy(mounts, ({ source }) => source)].flatMap(([source, uses]) =>
     uses.every(isCandidate) ? source : [],

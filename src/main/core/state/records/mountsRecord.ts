@@ -9,7 +9,7 @@ import {
   type MountFacts,
 } from '../../../../shared/storage/classifyMount.ts'
 import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
-import { getPath, recordOf } from '../../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { locationOf } from '../../../../shared/storage/shareLocation.ts'
 import { findLogsAndCaches } from './logsAndCaches.ts'
 
@@ -62,10 +62,10 @@ export const listShareLocations = (mounts: Mounts): Map<string, string> =>
 /** @param onNode returns what the service's node reports about a host path, if that is known */
 export function getServiceData(
   all: Mounts,
-  spec?: unknown,
+  spec: ServiceSpec = {},
   onNode?: (path: string) => HostPathInfo | undefined,
 ): ServiceData {
-  const labels = recordOf(getPath(spec, 'Labels'))
+  const labels = spec.Labels ?? {}
   const mounts = all.map((mount) => {
     const facts = toMountFacts(mount)
     const path = hostPathOf(facts)

@@ -29,6 +29,7 @@ import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './placementRequirementsRecord.ts'
 import { readExposureFacts } from '../../../../shared/state/serviceExposure.ts'
 import { readRouteFacts } from '../../../../shared/network/traefikSettings.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
 
 const portRecord = z.object({
@@ -136,6 +137,7 @@ export function getServiceFingerprint(raw: unknown): { readonly id: string; read
 /** @throws AppError `engine.failed` if `raw` is not a valid service */
 export function normalizeService(raw: unknown): Service {
   const record = parseRecord(serviceRecord, raw, 'a service')
+  const spec: ServiceSpec = recordOf(getPath(raw, 'Spec'))
   const template = record.Spec.TaskTemplate
   const mode = modeOf(record)
   const status = record.ServiceStatus
@@ -185,12 +187,12 @@ export function normalizeService(raw: unknown): Service {
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
     ...(memoryLimit > 0 && { memoryLimit }),
     ...(record.Spec.EndpointSpec?.Mode === 'dnsrr' && { isDnsrr: true }),
-    data: getServiceData(template?.ContainerSpec?.Mounts ?? [], getPath(raw, 'Spec')),
+    data: getServiceData(template?.ContainerSpec?.Mounts ?? [], spec),
     ...parseDatabase(record, raw),
-    ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
-    ...readRouteFacts(recordOf(getPath(raw, 'Spec'))),
+    ...readExposureFacts(spec),
+    ...readRouteFacts(spec),
     ...(isTraefik(template?.ContainerSpec?.Image ?? '') && {
-      entryPoints: readEntryPoints(getPath(raw, 'Spec', 'TaskTemplate', 'ContainerSpec')),
+      entryPoints: readEntryPoints(spec.TaskTemplate?.ContainerSpec),
     }),
     withoutData: [],
     ...healthCheckTimes(template?.ContainerSpec?.Healthcheck),

@@ -17,7 +17,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
 import { inspectServiceById, createService, updateService } from '../../../core/docker/api/services.ts'
 import type { DesiredService } from '../plan/pendingPlans.ts'
-import { stableStringify, getPath, listOf, withPath } from '../../../../shared/util/json.ts'
+import { stableStringify, withPath } from '../../../../shared/util/json.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import { parseLiveService, type LiveService, CONSTRAINTS } from '../plan/readLiveSwarm.ts'
 import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
@@ -116,7 +116,8 @@ async function keepPin(
   if (pin === undefined) return body
   const networks = await readNetworks()
   const [before, after] = [canonicalizeSpec(spec, networks), canonicalizeSpec(body, networks)]
-  const [current, next] = [listOf(getPath(before, ...CONSTRAINTS)), listOf(getPath(after, ...CONSTRAINTS))]
+  const current = before.TaskTemplate?.Placement?.Constraints ?? []
+  const next = after.TaskTemplate?.Placement?.Constraints ?? []
   if (restartsTasks(before, after) || stableStringify(current) !== stableStringify(next)) return body
   return withPath(body, CONSTRAINTS, [...next, ...pin])
 }
