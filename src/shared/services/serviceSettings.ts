@@ -1,4 +1,5 @@
 // Reads and changes individual settings in a Docker API service spec, leaving the rest of the spec untouched.
+import type { MountSpec, PortSpec, ServiceSpec } from './dockerSpec.ts'
 import {
   getPath,
   isRecord,
@@ -62,17 +63,18 @@ interface Named {
   readonly name: string
 }
 
-export const readPorts = (spec: Json): PortSetting[] =>
-  listOf(getPath(spec, ...listPaths.ports)).flatMap(portOf)
-export const readMounts = (spec: Json): MountSetting[] =>
-  listOf(getPath(spec, ...listPaths.mounts)).flatMap(mountOf)
+const listPorts = (spec: ServiceSpec): readonly PortSpec[] => spec.EndpointSpec?.Ports ?? []
+const listMounts = (spec: ServiceSpec): readonly MountSpec[] => spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
+
+export const readPorts = (spec: ServiceSpec): PortSetting[] => listPorts(spec).flatMap(portOf)
+export const readMounts = (spec: ServiceSpec): MountSetting[] => listMounts(spec).flatMap(mountOf)
 export const readSpecFiles = (spec: Json, kind: 'secrets' | 'configs'): FileSetting[] =>
   listOf(getPath(spec, ...listPaths[kind])).flatMap((each) => fileOf(each, kind))
 export const readSpecNetworks = (spec: Json, { networks }: SpecNames): string[] =>
   listOf(getPath(spec, ...listPaths.networks)).map((each) => networkOf(each, networks))
-export const readLogSetting = (spec: Json): LogSetting | null => {
-  const driver = textOf(getPath(spec, ...logPath, 'Name'))
-  return driver === '' ? null : { driver, options: toStringRecord(getPath(spec, ...logPath, 'Options')) }
+export const readLogSetting = (spec: ServiceSpec): LogSetting | null => {
+  const { Name, Options } = spec.TaskTemplate?.LogDriver ?? {}
+  return Name ? { driver: Name, options: toStringRecord(Options) } : null
 }
 
 /** Returns environment variables or labels in spec order. Variables that have no `=` are omitted. */
@@ -175,24 +177,19 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
         (change.to ?? []).map((each) => ({ Spread: { SpreadDescriptor: each } })),
       )
     case 'ports':
-      return setList(
-        'ports',
-        mergeItems(listOf(getPath(spec, ...listPaths.ports)), portOf, change.to ?? [], rawPort),
-      )
+      return setList('ports', mergeItems(listPorts(spec), portOf, change.to ?? [], rawPort))
     case 'mounts': {
-      const current = listOf(getPath(spec, ...listPaths.mounts))
+      const current = listMounts(spec)
       const toRaw = (mount: MountSetting): Json => {
-        const originalMount = current.find(
-          (each) => mount.was !== undefined && getPath(each, 'Target') === mount.was,
-        )
-        return rawMount(recordOf(originalMount), mount)
+        const originalMount = current.find((each) => mount.was !== undefined && each.Target === mount.was)
+        return rawMount(originalMount ?? {}, mount)
       }
       const desired = change.to ?? []
       const merged = mergeItems(current, (raw) => withoutNoCopy(mountOf(raw)), withoutNoCopy(desired), toRaw)
-      const applyNoCopy = (raw: unknown): unknown => {
-        const mount = desired.find(({ target }) => target === getPath(raw, 'Target'))
+      const applyNoCopy = (raw: MountSpec): MountSpec => {
+        const mount = desired.find(({ target }) => target === raw.Target)
         if (mount?.type !== 'volume' || mount.noCopy === undefined) return raw
-        return put(recordOf(raw), ['VolumeOptions', 'NoCopy'], mount.noCopy || null)
+        return put(raw, ['VolumeOptions', 'NoCopy'], mount.noCopy || null)
       }
       return setList('mounts', merged.map(applyNoCopy))
     }
@@ -260,28 +257,28 @@ function withVariable(
  * Converts the desired items to a list for the spec. Unchanged items keep their original JSON, so that fields
  * unknown to Swarmdeck are not lost. Items that `read` cannot parse also stay in the list.
  */
-function mergeItems<Item extends object>(
-  current: readonly unknown[],
-  read: (raw: unknown) => readonly Item[],
+function mergeItems<Raw, Item extends object>(
+  current: readonly Raw[],
+  read: (raw: Raw) => readonly Item[],
   desired: readonly Item[],
   make: (item: Item) => Json,
-): unknown[] {
+): Array<Raw | Json> {
   const unparsed = current.filter((raw) => read(raw).length === 0)
-  const matches = (item: Item) => (raw: unknown) => {
+  const matches = (item: Item) => (raw: Raw) => {
     const [known] = read(raw)
     return known !== undefined && isSameValue([known], [item])
   }
   return [...unparsed, ...desired.map((item) => current.find(matches(item)) ?? make(item))]
 }
 
-function portOf(raw: unknown): PortSetting[] {
-  const protocol = textOf(getPath(raw, 'Protocol')).toLowerCase()
+function portOf(raw: PortSpec): PortSetting[] {
+  const protocol = raw.Protocol?.toLowerCase()
   return [
     {
-      published: numberOf(getPath(raw, 'PublishedPort')) || null,
-      target: numberOf(getPath(raw, 'TargetPort')),
+      published: raw.PublishedPort || null,
+      target: raw.TargetPort ?? 0,
       protocol: protocol === 'udp' || protocol === 'sctp' ? protocol : 'tcp',
-      mode: getPath(raw, 'PublishMode') === 'host' ? 'host' : 'ingress',
+      mode: raw.PublishMode === 'host' ? 'host' : 'ingress',
     },
   ]
 }
@@ -293,17 +290,17 @@ const rawPort = ({ published, target, protocol, mode }: PortSetting): Json => ({
 })
 
 /** Returns an empty list for mount types that the service form does not support, such as cluster volumes. */
-function mountOf(raw: unknown): MountSetting[] {
-  const type = textOf(getPath(raw, 'Type')) || 'volume'
+function mountOf(raw: MountSpec): MountSetting[] {
+  const type = raw.Type || 'volume'
   if (type !== 'volume' && type !== 'bind' && type !== 'tmpfs') return []
   return [
     {
       type,
-      source: textOf(getPath(raw, 'Source')),
-      target: textOf(getPath(raw, 'Target')),
-      readOnly: getPath(raw, 'ReadOnly') === true,
-      ...(getPath(raw, 'VolumeOptions', 'NoCopy') === true ? { noCopy: true } : {}),
-      sizeBytes: numberOf(getPath(raw, 'TmpfsOptions', 'SizeBytes')) || null,
+      source: raw.Source ?? '',
+      target: raw.Target ?? '',
+      readOnly: raw.ReadOnly === true,
+      ...(raw.VolumeOptions?.NoCopy === true ? { noCopy: true } : {}),
+      sizeBytes: raw.TmpfsOptions?.SizeBytes || null,
     },
   ]
 }
@@ -391,7 +388,7 @@ export function getUneditableFields(spec: Json): Json {
     pairPaths.env,
     listOf(getPath(spec, ...pairPaths.env)).filter((line) => !/^[^=]+=/.test(textOf(line))),
   )
-  retain(listPaths.mounts, listOf(getPath(spec, ...listPaths.mounts)).flatMap(getUneditableMountFields))
+  retain(listPaths.mounts, listMounts(spec).flatMap(getUneditableMountFields))
   const network = listOf(getPath(spec, ...listPaths.networks)).flatMap((each) =>
     getExtraFields(each, 'Target', ['Target']),
   )
@@ -399,7 +396,7 @@ export function getUneditableFields(spec: Json): Json {
   const known = ['Protocol', 'TargetPort', 'PublishedPort', 'PublishMode']
   retain(
     listPaths.ports,
-    listOf(getPath(spec, ...listPaths.ports)).flatMap((each) => getExtraFields(each, 'TargetPort', known)),
+    listPorts(spec).flatMap((each) => getExtraFields(each, 'TargetPort', known)),
   )
   for (const kind of ['secrets', 'configs'] as const) {
     retain(
@@ -411,11 +408,11 @@ export function getUneditableFields(spec: Json): Json {
   return recordOf(pruneEmpty(rest))
 }
 
-const getUneditableMountFields = (raw: unknown): readonly unknown[] =>
+const getUneditableMountFields = (raw: MountSpec): readonly unknown[] =>
   mountOf(raw).length === 0
     ? [raw]
     : getExtraFields(
-        put(put(recordOf(raw), ['VolumeOptions', 'NoCopy'], null), ['TmpfsOptions', 'SizeBytes'], null),
+        put(put(raw, ['VolumeOptions', 'NoCopy'], null), ['TmpfsOptions', 'SizeBytes'], null),
         'Target',
         ['Type', 'Source', 'ReadOnly', 'Target'],
       )

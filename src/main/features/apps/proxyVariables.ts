@@ -1,6 +1,5 @@
 // Makes an app trust forwarded headers while Traefik routes to it. The settings are service variables, because
 // a domain can be added or removed without a new build.
-import { z } from 'zod'
 import type { AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 
@@ -16,12 +15,9 @@ const PROXY_VARIABLES: Partial<Record<AppRecord['type'], readonly string[]>> = {
 /** Lists the variables that Swarmdeck added. It is a container label, so that a promoted canary keeps it. */
 const ADDED_LABEL = 'swarmdeck.app.proxy-variables'
 
-const readContainerLabels = (spec: RawSpec): Record<string, string> =>
-  z.record(z.string(), z.string()).catch({}).parse(spec.TaskTemplate.ContainerSpec?.['Labels'])
-
 /** Returns the variables that Swarmdeck added, as `NAME=value`. */
 export const readProxyVariables = (spec: RawSpec): string[] =>
-  readContainerLabels(spec)[ADDED_LABEL]?.split(' ') ?? []
+  spec.TaskTemplate.ContainerSpec?.Labels?.[ADDED_LABEL]?.split(' ') ?? []
 
 /** Never changes a variable that the user has set, on the service or in an edited Dockerfile. */
 export function withProxyVariables(
@@ -48,7 +44,7 @@ export function withProxyVariables(
     ...env.filter((line) => added.includes(line) || !previous.includes(line)),
     ...added.filter((line) => !env.includes(line)),
   ]
-  const Labels: Record<string, string> = { ...readContainerLabels(spec), [ADDED_LABEL]: added.join(' ') }
+  const Labels: Record<string, string> = { ...container?.Labels, [ADDED_LABEL]: added.join(' ') }
   if (added.length === 0) delete Labels[ADDED_LABEL]
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: { ...container, Env, Labels } } }
 }

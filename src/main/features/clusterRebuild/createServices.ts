@@ -1,7 +1,6 @@
 // Recreates services from the specs in a backup.
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { withObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -43,11 +42,11 @@ export function createServiceSteps(
       const engine = await steps.engine(signal)
       const { networks, secrets, configs } = (currentSwarm ??= await readLiveSwarm(engine, signal))
       const { Networks: legacyNetworks, ...spec } = specs.get(unpinned.Name) ?? unpinned
-      const Networks = listOf(spec.TaskTemplate['Networks'] ?? legacyNetworks).map((each) => {
-        const target = textOf(getPath(each, 'Target'))
+      const Networks = (spec.TaskTemplate.Networks ?? legacyNetworks ?? []).map((each) => {
+        const target = each.Target ?? ''
         const name = definition.networks.find(({ id }) => id === target)?.name ?? target
         return {
-          ...recordOf(each),
+          ...each,
           Target: networks.find((network) => network.name === name && network.scope === 'swarm')?.id ?? name,
         }
       })

@@ -1,6 +1,8 @@
 // Filters a backed-up cluster definition down to the objects that should be restored.
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
@@ -27,10 +29,9 @@ export function selectStack(definition: ClusterDefinition, stack: string): Clust
   const names = new Set(services.flatMap(({ id, name }) => [id, name]))
   const select = <Saved extends SavedObject>(objects: readonly Saved[], used: readonly string[]): Saved[] =>
     objects.filter((each) => each.stack === stack || used.includes(each.name) || used.includes(each.id))
-  const attachments = services.flatMap(({ spec }) =>
-    listOf(getPath(spec, 'TaskTemplate', 'Networks') ?? spec['Networks']),
-  )
-  const mounted = new Set(services.flatMap(({ spec }) => mountsOf(spec).map(({ Source }) => Source)))
+  const specs: readonly ServiceSpec[] = services.map(({ spec }) => spec)
+  const attachments = specs.flatMap((spec) => spec.TaskTemplate?.Networks ?? spec.Networks ?? [])
+  const mounted = new Set(specs.flatMap((spec) => mountsOf(spec).map(({ Source }) => Source)))
   const isUsed = (item: { readonly services: readonly string[] }): boolean =>
     item.services.some((name) => names.has(name))
   const isInStack = (action: unknown): boolean => {
@@ -55,24 +56,21 @@ export function selectStack(definition: ClusterDefinition, stack: string): Clust
     images,
     networks: select(
       definition.networks,
-      attachments.map((each) => textOf(getPath(each, 'Target'))),
+      attachments.map(({ Target }) => Target ?? ''),
     ),
     configs: select(
       definition.configs,
-      services.flatMap(({ spec }) => usedObjects(spec).configs),
+      specs.flatMap((spec) => usedObjects(spec).configs),
     ),
     secrets: select(
       definition.secrets,
-      services.flatMap(({ spec }) => usedObjects(spec).secrets),
+      specs.flatMap((spec) => usedObjects(spec).secrets),
     ),
     volumes: definition.volumes.filter(({ name }) => mounted.has(name)),
     data: definition.data.filter(isUsed),
     rules: definition.rules.filter((rule) => listOf(rule['actions']).every(isInStack)),
     registries: definition.registries.filter(({ server }) =>
-      services.some(
-        ({ spec }) =>
-          parseImage(textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))).registry === server,
-      ),
+      specs.some((spec) => parseImage(imageOf(spec)).registry === server),
     ),
     gitServers: definition.gitServers.filter(({ server }) =>
       repositories.some((url) => url.startsWith(server)),

@@ -4,6 +4,7 @@ import type { ClusterDefinition, SavedObject } from '../../../shared/state/clust
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
 import { overlap } from '../../../shared/network/addresses.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -170,9 +171,8 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
  * rules use.
  */
 function planLabels({ definition, pending, state, mapping }: ObjectsInput) {
-  const placements = JSON.stringify(
-    definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),
-  )
+  const specs: readonly ServiceSpec[] = definition.services.map(({ spec }) => spec)
+  const placements = JSON.stringify(specs.map((spec) => spec.TaskTemplate?.Placement))
   // Skip the labels that appear in the constraints of existing services. Adding such a label to a node could
   // move a service away from its data.
   const constraintLabelKeys = new Set(

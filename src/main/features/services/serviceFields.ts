@@ -6,6 +6,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes, formatDuration } from '../../../shared/text/units.ts'
 import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
+import type { MountSpec } from '../../../shared/services/dockerSpec.ts'
 import {
   getPath,
   isRecord,
@@ -210,23 +211,23 @@ function* flattenValues(value: unknown, path: string): Generator<readonly [strin
 }
 
 /** For example, `volume shop_data, read-only` or `volume media (nfs :/export, addr=10.0.0.5)`. */
-function formatMount(mount: Json): string {
-  const type = textOf(mount['Type']) || 'volume'
-  const source = textOf(mount['Source'])
-  const driver = recordOf(getPath(mount, 'VolumeOptions', 'DriverConfig'))
-  const options = Object.entries(recordOf(driver['Options'])).map(
-    ([key, value]) => `${key}=${withoutPassword(key, String(value))}`,
+function formatMount(mount: MountSpec): string {
+  const type = mount.Type || 'volume'
+  const source = mount.Source ?? ''
+  const driver = mount.VolumeOptions?.DriverConfig
+  const options = Object.entries(driver?.Options ?? {}).map(
+    ([key, value]) => `${key}=${withoutPassword(key, value)}`,
   )
-  const name = textOf(driver['Name'])
+  const name = driver?.Name ?? ''
   const driverDetails = [...(name === '' || name === 'local' ? [] : [name]), ...options]
-  const size = numberOf(getPath(mount, 'TmpfsOptions', 'SizeBytes'))
-  const subpath = textOf(getPath(mount, 'VolumeOptions', 'Subpath'))
-  const propagation = textOf(getPath(mount, 'BindOptions', 'Propagation'))
+  const size = mount.TmpfsOptions?.SizeBytes ?? 0
+  const subpath = mount.VolumeOptions?.Subpath ?? ''
+  const propagation = mount.BindOptions?.Propagation ?? ''
   return [
     `${type}${source === '' ? '' : ` ${source}`}${driverDetails.length === 0 ? '' : ` (${driverDetails.join(', ')})`}`,
     ...(subpath === '' ? [] : [`subpath ${subpath}`]),
-    ...(mount['ReadOnly'] === true ? ['read-only'] : []),
-    ...(getPath(mount, 'VolumeOptions', 'NoCopy') === true ? ['nocopy'] : []),
+    ...(mount.ReadOnly === true ? ['read-only'] : []),
+    ...(mount.VolumeOptions?.NoCopy === true ? ['nocopy'] : []),
     ...(size > 0 ? [formatPreciseBytes(size)] : []),
     ...(propagation === '' ? [] : [propagation]),
   ].join(', ')

@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { RELOCATING_LABEL, shareOf, withLocation } from '../../../shared/storage/shareLocation.ts'
 import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { getPath, listOf, recordOf, withPath } from '../../../shared/util/json.ts'
+import { withPath } from '../../../shared/util/json.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -228,23 +228,21 @@ class Relocation {
   }
 
   #updateMounts(spec: RawSpec): RawSpec {
-    const mounts = listOf(getPath(spec, ...MOUNTS))
-      .map(recordOf)
-      .map((mount) => {
-        const volume = this.#plan.volumes.find(({ name }) => name === mount['Source'])
-        if (volume === undefined) return mount
-        const isExternal = getPath(mount, ...OPTIONS, 'device') === undefined
-        const moved = isExternal ? mount : withPath(mount, OPTIONS, volume.options)
-        if (
-          getPath(mount, ...NO_COPY) === true ||
-          !this.#nodes.some(({ needsNoCopy }) => needsNoCopy.has(volume.name))
-        )
-          return moved
-        this.#notes.add(
-          `The server squashes root, so ${volume.name} is now mounted with nocopy. Add that option to your stack files`,
-        )
-        return withPath(moved, NO_COPY, true)
-      })
+    const mounts = (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).map((mount) => {
+      const volume = this.#plan.volumes.find(({ name }) => name === mount.Source)
+      if (volume === undefined) return mount
+      const isExternal = mount.VolumeOptions?.DriverConfig?.Options?.['device'] === undefined
+      const moved = isExternal ? mount : withPath(mount, OPTIONS, volume.options)
+      if (
+        mount.VolumeOptions?.NoCopy === true ||
+        !this.#nodes.some(({ needsNoCopy }) => needsNoCopy.has(volume.name))
+      )
+        return moved
+      this.#notes.add(
+        `The server squashes root, so ${volume.name} is now mounted with nocopy. Add that option to your stack files`,
+      )
+      return withPath(moved, NO_COPY, true)
+    })
     return rawSpec.parse(withPath(spec, MOUNTS, mounts))
   }
 

@@ -3,7 +3,6 @@ import type { ComposeFileObject, ComposeObjectUse, ComposeService } from '../com
 import {
   type ConversionContext,
   engineName,
-  ifDefined,
   type Json,
   nonEmpty,
   withStackLabel,
@@ -12,6 +11,7 @@ import {
   sortedBy,
   fieldIfNotEmpty,
 } from './conversionContext.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 
 export type ObjectKind = 'secret' | 'config'
 const getDeclared = (
@@ -170,66 +170,40 @@ export interface ObjectIds {
   readonly configs: Readonly<Record<string, string>>
 }
 
-type JsonObject = Record<string, unknown>
-const isJsonObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /**
  * Returns `spec` with its secret and config IDs filled in, ready to send. If a name is not in `ids`, its ID
  * stays empty, so check for missing objects first.
  */
-export function withObjectIds(spec: Json, ids: ObjectIds): Json {
-  const template = spec['TaskTemplate']
-  const container = isJsonObject(template) ? template['ContainerSpec'] : undefined
-  if (!isJsonObject(template) || !isJsonObject(container)) return spec
-  const fillIds = (
-    list: unknown,
-    idKey: string,
-    nameKey: string,
-    idsByName: Readonly<Record<string, string>>,
-  ) =>
-    Array.isArray(list)
-      ? list.map((each: unknown) =>
-          isJsonObject(each) ? { ...each, [idKey]: idsByName[String(each[nameKey])] ?? '' } : each,
-        )
-      : undefined
-  const privileges = container['Privileges']
-  const credential = isJsonObject(privileges) ? privileges['CredentialSpec'] : undefined
-  return {
-    ...spec,
-    TaskTemplate: {
-      ...template,
-      ContainerSpec: {
-        ...container,
-        ...ifDefined('Secrets', fillIds(container['Secrets'], 'SecretID', 'SecretName', ids.secrets)),
-        ...ifDefined('Configs', fillIds(container['Configs'], 'ConfigID', 'ConfigName', ids.configs)),
-        ...(isJsonObject(privileges) && isJsonObject(credential) && credential['Config'] !== ''
-          ? {
-              Privileges: {
-                ...privileges,
-                CredentialSpec: { ...credential, Config: ids.configs[String(credential['Config'])] ?? '' },
-              },
-            }
-          : {}),
-      },
-    },
+export function withObjectIds(spec: ServiceSpec, ids: ObjectIds): ServiceSpec {
+  if (!spec.TaskTemplate?.ContainerSpec) return spec
+  const container = { ...spec.TaskTemplate.ContainerSpec }
+  const { Secrets, Configs, Privileges } = container
+  if (Secrets)
+    container.Secrets = Secrets.map((each) => ({
+      ...each,
+      SecretID: ids.secrets[each.SecretName ?? ''] ?? '',
+    }))
+  if (Configs)
+    container.Configs = Configs.map((each) => ({
+      ...each,
+      ConfigID: ids.configs[each.ConfigName ?? ''] ?? '',
+    }))
+  const credential = Privileges?.CredentialSpec
+  if (credential && credential.Config !== '') {
+    const Config = ids.configs[credential.Config ?? ''] ?? ''
+    container.Privileges = { ...Privileges, CredentialSpec: { ...credential, Config } }
   }
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } }
 }
 
 /** Returns the full names, such as `shop_db_password`, of the secrets and configs that `spec` uses. */
-export function usedObjects(spec: Json): {
+export function usedObjects(spec: ServiceSpec): {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
 } {
-  const template = spec['TaskTemplate']
-  const container = isJsonObject(template) ? template['ContainerSpec'] : undefined
-  const names = (list: unknown, key: string): string[] =>
-    Array.isArray(list)
-      ? list.flatMap((each: unknown) => (isJsonObject(each) ? [String(each[key])] : []))
-      : []
-  if (!isJsonObject(container)) return { secrets: [], configs: [] }
+  const { Secrets, Configs } = spec.TaskTemplate?.ContainerSpec ?? {}
   return {
-    secrets: [...new Set(names(container['Secrets'], 'SecretName'))],
-    configs: [...new Set(names(container['Configs'], 'ConfigName'))],
+    secrets: [...new Set(Secrets?.map(({ SecretName }) => SecretName ?? ''))],
+    configs: [...new Set(Configs?.map(({ ConfigName }) => ConfigName ?? ''))],
   }
 }

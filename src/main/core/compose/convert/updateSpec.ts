@@ -7,6 +7,7 @@
 // secrets, configs and networks.
 import { assertNever } from '../../../../shared/errors.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { Json } from './conversionContext.ts'
 
 export type ResolveImage = 'always' | 'changed' | 'never'
@@ -129,37 +130,28 @@ const sameImage = (live: Json, desired: Json): boolean => getImageLabel(live) ==
 
 const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
-const objectAt = (value: Json, key: string): Json => {
-  const inner = value[key]
-  return isJson(inner) ? inner : {}
-}
 
 /** The image as written in the stack file at the last deploy. Empty if the service is not part of a stack. */
-const getImageLabel = (spec: Json): string => asString(objectAt(spec, 'Labels')[STACK_IMAGE_LABEL])
-export const imageOf = (spec: Json): string =>
-  asString(objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
-function forceUpdateOf(spec: Json): number {
-  const count = objectAt(spec, 'TaskTemplate')['ForceUpdate']
-  return typeof count === 'number' ? count : 0
-}
-const asString = (value: unknown): string => (typeof value === 'string' ? value : '')
+const getImageLabel = (spec: ServiceSpec): string => spec.Labels?.[STACK_IMAGE_LABEL] ?? ''
+export const imageOf = (spec: ServiceSpec): string => spec.TaskTemplate?.ContainerSpec?.Image ?? ''
+const forceUpdateOf = (spec: ServiceSpec): number => spec.TaskTemplate?.ForceUpdate ?? 0
 
-function withImage(spec: Json, lookup: ImageLookup | null): Json {
+function withImage(spec: ServiceSpec, lookup: ImageLookup | null): ServiceSpec {
   if (lookup === null) return spec
-  const template = objectAt(spec, 'TaskTemplate')
+  const template = spec.TaskTemplate
   return {
     ...spec,
     TaskTemplate: {
       ...template,
-      ContainerSpec: { ...objectAt(template, 'ContainerSpec'), Image: lookup.image },
+      ContainerSpec: { ...template?.ContainerSpec, Image: lookup.image },
       ...(lookup.platforms === null
         ? {}
-        : { Placement: { ...objectAt(template, 'Placement'), Platforms: lookup.platforms } }),
+        : { Placement: { ...template?.Placement, Platforms: lookup.platforms } }),
     },
   }
 }
 
-const withForceUpdate = (spec: Json, count: number): Json => ({
+const withForceUpdate = (spec: ServiceSpec, count: number): ServiceSpec => ({
   ...spec,
-  TaskTemplate: { ...objectAt(spec, 'TaskTemplate'), ForceUpdate: count },
+  TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: count },
 })

@@ -5,7 +5,7 @@ import type { AutomationRule } from '../../../../shared/state/automation.ts'
 import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
 import type { DefinitionGap } from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { normalizeRegistry } from '../../../../shared/model/containers/registry.ts'
-import { textOf } from '../../../../shared/util/json.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
@@ -22,7 +22,7 @@ import {
   type StackStores,
 } from '../../stacks/index.ts'
 import { noteGap } from './missingDataWarnings.ts'
-import { containerField, type SwarmSnapshot } from './readSwarm.ts'
+import type { SwarmSnapshot } from './readSwarm.ts'
 
 export interface SettingsDeps extends Pick<ActionTools, 'connection' | 'savedCredentials'> {
   readonly stacks: StackStores & { readonly history: SharedHistory }
@@ -146,7 +146,7 @@ function readCredentials({ swarm, state }: SettingsRequest, stacks: Settings['st
     swarm.services.flatMap(({ id }) => state.services.get(id) ?? []),
     state.nodes.values(),
   )
-  const images = swarm.services.flatMap((each) => textOf(containerField(each, 'Image')) || [])
+  const images = swarm.services.flatMap(({ spec }) => imageOf(spec) || [])
   const urls = [
     ...apps.map(({ source }) => source.url),
     ...stacks.flatMap(({ revisions }) => revisions.flatMap(({ revision }) => revision.git?.url ?? [])),

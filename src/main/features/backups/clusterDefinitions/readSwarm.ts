@@ -7,7 +7,8 @@ import type {
   SavedVolume,
 } from '../../../../shared/state/clusterDefinition.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { withPath } from '../../../../shared/util/json.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { labelMap, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
 import { listRawObjects } from '../../../core/docker/api/objects.ts'
@@ -56,28 +57,20 @@ function parseNetwork(raw: unknown): SavedObject {
   return { id: Id, name: common.Name, stack: stackOf(common.Labels), spec }
 }
 
-export const containerField = ({ spec }: SavedObject, key: string): unknown =>
-  getPath(spec, 'TaskTemplate', 'ContainerSpec', key)
+export const secretIdsOf = ({ spec }: { readonly spec: ServiceSpec }): string[] =>
+  spec.TaskTemplate?.ContainerSpec?.Secrets?.map(({ SecretID }) => SecretID ?? '') ?? []
 
-const pluck = (items: unknown, key: string): string[] =>
-  listOf(items).map((each) => textOf(getPath(each, key)))
+const isScratch = (spec: ServiceSpec): boolean => spec.Labels?.[scratchLabel] !== undefined
 
-export const secretIdsOf = (service: SavedObject): string[] =>
-  pluck(containerField(service, 'Secrets'), 'SecretID')
-
-const withReplicas = (spec: Json, replicas: number | undefined): Json =>
-  replicas === undefined || !getPath(spec, 'Mode', 'Replicated')
+const withReplicas = (spec: ServiceSpec, replicas: number | undefined): ServiceSpec =>
+  replicas === undefined || !spec.Mode?.Replicated
     ? spec
     : withPath(spec, ['Mode', 'Replicated', 'Replicas'], replicas)
 
-function withoutConstraints(spec: Json, removed: readonly unknown[] = []): Json {
+function withoutConstraints(spec: ServiceSpec, removed: readonly string[] = []): ServiceSpec {
   if (removed.length === 0) return spec
-  const path = ['TaskTemplate', 'Placement', 'Constraints']
-  return withPath(
-    spec,
-    path,
-    listOf(getPath(spec, ...path)).filter((each) => !removed.includes(each)),
-  )
+  const remaining = spec.TaskTemplate?.Placement?.Constraints?.filter((each) => !removed.includes(each))
+  return withPath(spec, ['TaskTemplate', 'Placement', 'Constraints'], remaining ?? [])
 }
 
 /** @param stack null for the whole cluster */
@@ -91,7 +84,7 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
   const activeTasks = [...state.tasks.values()].filter(({ desiredState }) => desiredState === 'running')
   const tasks = Map.groupBy(activeTasks, ({ serviceId }) => serviceId)
   const services = (await collectFromServices(engine, parseObject, signal))
-    .filter((each) => isInScope(each) && getPath(each.spec, 'Labels', scratchLabel) === undefined)
+    .filter((each) => isInScope(each) && !isScratch(each.spec))
     .map((each) => ({
       ...each,
       // Another operation may have temporarily scaled the service down or added a placement constraint.
@@ -104,14 +97,16 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
         ...new Set(tasks.get(each.id)?.flatMap(({ nodeId }) => nodeId ?? [])),
       ],
     }))
-  const networkIds = services.flatMap(({ spec }) =>
-    pluck(getPath(spec, 'TaskTemplate', 'Networks') ?? spec['Networks'], 'Target'),
-  )
+  const networkIds = services
+    .flatMap(({ spec }) => spec.TaskTemplate?.Networks ?? spec.Networks ?? [])
+    .map(({ Target }) => Target ?? '')
   const listed = (await listRawObjects(engine, 'network', signal))
     .map(parseNetwork)
     .filter(({ spec }) => spec['Scope'] === 'swarm')
   const unlistedIds = [...new Set(networkIds)].filter((id) => !listed.some((each) => each.id === id))
-  const configIds = services.flatMap((each) => pluck(containerField(each, 'Configs'), 'ConfigID'))
+  const configIds = services
+    .flatMap(({ spec }) => spec.TaskTemplate?.ContainerSpec?.Configs ?? [])
+    .map(({ ConfigID }) => ConfigID ?? '')
   return {
     // List ready nodes first, because lookups by hostname use the first match. A node that rejoined the swarm
     // is listed twice, and its old entry is down.

@@ -4,7 +4,7 @@ import { isInSwarmRegistry, storeService } from '../../../../shared/apps/swarmRe
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterDefinition, SavedImage } from '../../../../shared/state/clusterDefinition.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { textOf } from '../../../../shared/util/json.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
@@ -15,7 +15,6 @@ import { inspectImage, readImageArchive } from '../../../core/docker/api/images.
 import { isInContainerdStore, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
-import { containerField } from './readSwarm.ts'
 import { localImageName } from '../../../../shared/apps/localImages.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
@@ -103,7 +102,7 @@ export async function saveImages(
   const hasRegistryBackup = data.some((each) => each.services.includes(storeService) && each.backup !== null)
   const images: SavedImage[] = []
   const gaps: ClusterDefinition['gaps'] = []
-  for (const [image, users] of Map.groupBy(services, (each) => textOf(containerField(each, 'Image')))) {
+  for (const [image, users] of Map.groupBy(services, ({ spec }) => imageOf(spec))) {
     const isOnlyInSwarm =
       image.startsWith(localImageName('')) || (isInSwarmRegistry(image) && !hasRegistryBackup)
     // If the service spec includes a digest, Docker found the image in a registry. Skip such an image,

@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { getPath, textOf, type Json } from '../../../../shared/util/json.ts'
+import type { Json } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -59,7 +59,7 @@ export async function planBuiltImages(
   const deployed = new Map(
     live.services
       .filter(({ spec }) => parseBuiltImage(imageOf(spec)) !== null)
-      .map(({ spec }) => [textOf(getPath(spec, 'Labels', STACK_IMAGE_LABEL)), imageOf(spec)]),
+      .map(({ spec }) => [spec.Labels?.[STACK_IMAGE_LABEL] ?? '', imageOf(spec)]),
   )
   const located = locateImages(services, nodes, found, deployed)
   const pushed = builds.flatMap(({ image }) => (parseBuiltImage(image) === null ? image : []))

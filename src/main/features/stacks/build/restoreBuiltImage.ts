@@ -3,7 +3,8 @@ import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { getPath, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { withPath } from '../../../../shared/util/json.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -14,12 +15,12 @@ import { listEligibleNodes, locateImages, readNodeImages, withBuildConstraint } 
 
 interface BuiltImageRestore {
   /** The specs of the services that use the image. */
-  readonly specs: readonly Json[]
+  readonly specs: readonly ServiceSpec[]
   /** Null if the backup does not include the image. */
   readonly loadArchive: ((node: SwarmNode, tag: string) => Promise<void>) | null
 }
 
-export const withBuiltImage = (spec: Json, image: string): Json =>
+export const withBuiltImage = (spec: ServiceSpec, image: string): ServiceSpec =>
   withBuildConstraint(withPath(spec, ['TaskTemplate', 'ContainerSpec', 'Image'], image), image)
 
 /** Returns the image's reference. A loaded image can have a new digest. */
@@ -30,11 +31,11 @@ export async function* restoreBuiltImage(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> {
   const [first = {}] = specs
-  const declared = textOf(getPath(first, 'Labels', STACK_IMAGE_LABEL))
+  const declared = first.Labels?.[STACK_IMAGE_LABEL] ?? ''
   const tag =
     parseBuiltImage(declared)?.hasDigest === false ? declared : imageOf(first).replace('@sha256', '')
   const toServices = (image: string) =>
-    specs.map((spec) => ({ name: textOf(spec['Name']), spec: withBuiltImage(spec, image), image: tag }))
+    specs.map((spec) => ({ name: spec.Name ?? '', spec: withBuiltImage(spec, image), image: tag }))
   const nodes = [...(await tools.clusterState(signal)).nodes.values()]
   const locate = async (image: string): Promise<string | undefined> =>
     locateImages(toServices(image), nodes, await readNodeImages(nodes, tools, signal)).find(

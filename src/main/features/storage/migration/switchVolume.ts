@@ -1,5 +1,4 @@
 // Switches a service to another volume, without changing the rest of its spec.
-import { z } from 'zod'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -22,7 +21,7 @@ import { updateServiceSpec } from '../../services/index.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
-import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
+import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 export interface VolumeMove {
@@ -147,24 +146,17 @@ async function updateBackupRules(
   return { changedRules: followMove(move), hostWarnings: (await followMoveOnHost?.(move)) ?? [] }
 }
 
-const mount = z.looseObject({
-  Type: z.string().nullish(),
-  Source: z.string().nullish(),
-  VolumeOptions: z.looseObject({}).nullish(),
-})
-const mounts = z.looseObject({ Mounts: z.array(mount).nullish() })
-
-const isPlainDriver = (config: unknown): boolean =>
-  (textOf(getPath(config, 'Name')) || 'local') === 'local' &&
-  Object.keys(recordOf(getPath(config, 'Options'))).length === 0
+function hasPlainDriver({ VolumeOptions }: MountSpec): boolean {
+  const { Name, Options } = VolumeOptions?.DriverConfig ?? {}
+  return (Name || 'local') === 'local' && Object.keys(Options ?? {}).length === 0
+}
 
 export function movedSpec(spec: RawSpec, { from, to, noCopy, constraints }: VolumeMove): RawSpec {
-  const container = mounts.parse(spec.TaskTemplate.ContainerSpec ?? {})
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
-  const moved = (container.Mounts ?? []).map((each) => {
+  const moved = (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).map((each) => {
     if (each.Type !== 'volume' || each.Source !== from) return each
     // Keep the mount unchanged if only the node changes.
-    if (to.name === from && isPlain && isPlainDriver(each.VolumeOptions?.['DriverConfig'])) return each
+    if (to.name === from && isPlain && hasPlainDriver(each)) return each
     const { DriverConfig: _, Labels: __, ...otherOptions } = each.VolumeOptions ?? {}
     const options = {
       ...otherOptions,
@@ -192,7 +184,7 @@ export function movedSpec(spec: RawSpec, { from, to, noCopy, constraints }: Volu
 }
 
 const mountsVolume = (spec: RawSpec, volume: string): boolean =>
-  (mounts.safeParse(spec.TaskTemplate.ContainerSpec ?? {}).data?.Mounts ?? []).some(
+  (spec.TaskTemplate.ContainerSpec?.Mounts ?? []).some(
     ({ Type, Source }) => Type === 'volume' && Source === volume,
   )
 

@@ -2,7 +2,6 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { getPath } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
@@ -46,8 +45,8 @@ const isDefaultLocalVolume = ({ driver, options }: VolumeSpec): boolean =>
  */
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {
   const stack = stackOf(labelMap.parse(spec['Labels']))
-  const wasOwned = mountsOf(spec).some(
-    (each) => each.Source === replaces && getPath(each, 'VolumeOptions', 'Labels', STACK_LABEL) === stack,
+  const wasOwned = spec.TaskTemplate.ContainerSpec?.Mounts?.some(
+    (each) => each.Source === replaces && each.VolumeOptions?.Labels?.[STACK_LABEL] === stack,
   )
   const isExternal = isDefaultLocalVolume(volume) && Object.keys(volume.labels).length === 0 && !wasOwned
   return stack === null || isExternal
