@@ -1,10 +1,11 @@
 // Opens and ends alerts according to the results of their checks.
 import { isDeepStrictEqual } from 'node:util'
 import { isOpenAndUnmuted, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
+import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 import type { AlertStore, StoredAlert } from './alertStore.ts'
 import type { ClusterAlerts } from './dueMessages.ts'
 import { FLAPPING_WINDOW_MS, getRelapseHoldMs, getResolutionHoldMs, isSameOutage } from './flapping.ts'
-import { findRule, type Evaluation, type FindingKind } from './observation.ts'
+import { findRule, type Evaluation } from './observation.ts'
 import { getProblemKey, parseAlertKey } from './problemKey.ts'
 
 export interface TrackerDeps {

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { NEARLY_FULL_PERCENT, PLENTY_FREE_BYTES } from '../../../shared/model/data/networkShare.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 import { MAX_DOWNTIME_MS } from '../../core/state/health/downtime.ts'
 import { CERTIFICATE_WARNING_DAYS, MAX_CLOCK_SKEW_SECONDS } from '../../core/state/health/health.ts'
 import { LOOP_WINDOW_MS, MIN_LOOP_EXITS } from '../../core/state/health/restarts.ts'
@@ -13,7 +14,6 @@ import { WARN_BEFORE_EXPIRY_MS } from '../siteChecks/diagnoseSite.ts'
 import { FAILURES_TO_CONFIRM } from '../siteChecks/siteMonitor.ts'
 import { defaultAlertRules } from './defaultRules.ts'
 import { FINAL_FAILURE_DELAY_MS } from './evaluateRules.ts'
-import type { FindingKind } from './observation.ts'
 
 const listPressureLimits = (kind: keyof typeof PRESSURE_RULES): number[] => [
   PRESSURE_RULES[kind].raiseAt,

@@ -9,6 +9,7 @@ import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { summarizeProblem } from '../../../shared/state/summarizeProblem.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
+import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { MAX_DOWNTIME_MS } from '../../core/state/health/downtime.ts'
 import { getFindingKey, toAlertTopic } from '../../core/state/health/finding.ts'
@@ -16,13 +17,7 @@ import { groupProblems } from '../../core/state/health/groupProblems.ts'
 import { clusterHealth, describeLostQuorum } from '../../core/state/health/health.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import type { AlertDetails } from './alertStore.ts'
-import {
-  createEvaluation,
-  type Evaluation,
-  type FailingCheck,
-  type FindingKind,
-  type Recovery,
-} from './observation.ts'
+import { createEvaluation, type Evaluation, type FailingCheck, type Recovery } from './observation.ts'
 import type { ClusterObservation } from './observeCluster.ts'
 import { observeRecovery, observeResumed } from './observeRecovery.ts'
 import { UNREACHABLE_KEY } from './problemKey.ts'

@@ -17,6 +17,7 @@ import type { Operation } from '../../../shared/state/operation.ts'
 import { getProblemKey } from './problemKey.ts'
 import { createMuteStore } from './muteStore.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
+import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 
 export type { AlertStore } from './alertStore.ts'
 export { buildDesktopNotification, groupByCluster } from './alertMessage.ts'
@@ -31,6 +32,7 @@ export {
   getProblemKey,
   HOST_OUTAGE_KEY,
   listKeysOfMute,
+  parseProblemKey,
   parseAlertKey,
   UNREACHABLE_KEY,
 } from './problemKey.ts'
@@ -78,7 +80,7 @@ export function createAlertsFeature(
             name,
             problem: state.problem,
             wasManager: !demo && store.swarms.wasManager(id),
-            isDesktopEngine: deps.host === 'desktop' && endpoint.kind === 'local',
+            isDesktopEngine: getCapabilities({ endpoint }, [], deps.host === 'desktop').isLocal,
             hasLeft: () =>
               store.audit.list({ connectionId: id, limit: 20 }).find(({ outcome }) => outcome === 'converged')
                 ?.what === 'swarm.leave',

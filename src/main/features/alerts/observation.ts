@@ -1,10 +1,8 @@
 // The result of one check. A check is an alert rule applied to one subject, such as a node.
 import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { HealthReason } from '../../../shared/state/cluster.ts'
+import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 import type { AlertDetails } from './alertStore.ts'
 import { parseAlertKey } from './problemKey.ts'
-
-export type FindingKind = HealthReason['kind']
 
 /**
  * - `ok` needs fresh evidence. It is the only result that sends "Resolved".

@@ -6,10 +6,11 @@ import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
 import { hasHealthCheck } from '../../../shared/services/taskExits.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
-import type { FindingKind, Recovery } from './observation.ts'
+import type { Recovery } from './observation.ts'
 import type { UsageLookup } from './usageLookup.ts'
 import { findMissingMount } from '../../core/state/health/missingMounts.ts'
 import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
+import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 
 const okIf = (hasEvidence: boolean): Recovery => (hasEvidence ? 'ok' : 'unknown')
 

@@ -5,10 +5,17 @@ import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/al
 export const HOST_OUTAGE_KEY = 'self host'
 export const UNREACHABLE_KEY = 'cluster'
 
-/** An alert's key is `RULE SUBJECT`. For a finding, the subject is `OBJECT KIND`. Missing parts are empty. */
+/** The key of a finding is `OBJECT KIND`. Missing parts are empty. */
+export function parseProblemKey(key: string) {
+  const [objectId = '', kind = ''] = key.split(' ')
+  return { objectId, kind }
+}
+
+/** An alert's key is `RULE SUBJECT`. For a finding, the subject is the finding's key. */
 export function parseAlertKey(key: string) {
-  const [ruleId = '', objectId = '', kind = ''] = key.split(' ')
-  return { ruleId, subject: key.slice(ruleId.length + 1), objectId, kind }
+  const [ruleId = ''] = key.split(' ')
+  const subject = key.slice(ruleId.length + 1)
+  return { ruleId, subject, ...parseProblemKey(subject) }
 }
 
 export const isUnreachableAlert = ({ key, ruleId }: Pick<Alert, 'key' | 'ruleId'>): boolean =>
@@ -34,6 +41,6 @@ export function getProblemKey(
 
 /** A broken service moves between findings, such as from down to crash looping, so they share one mute. */
 export function listKeysOfMute(key: string): string[] {
-  const [subject, kind = ''] = key.split(' ')
-  return isTaskProblem({ kind }) ? TASK_PROBLEMS.map((each) => `${subject} ${each}`) : [key]
+  const { objectId, kind } = parseProblemKey(key)
+  return isTaskProblem({ kind }) ? TASK_PROBLEMS.map((each) => `${objectId} ${each}`) : [key]
 }

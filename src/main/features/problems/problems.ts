@@ -18,7 +18,7 @@ import {
   type ProblemGroup,
   type ProblemSources,
 } from '../../core/state/health/groupProblems.ts'
-import { listKeysOfMute } from '../alerts/index.ts'
+import { listKeysOfMute, parseProblemKey } from '../alerts/index.ts'
 import { canUseHost, isInScope, readSources, type SourceDeps } from './readSources.ts'
 
 interface ProblemsDeps extends SourceDeps {
@@ -98,8 +98,8 @@ export class Problems {
     // The always-on host may not see the problem of a service or node at the moment that the user mutes it.
     const state = clusters.snapshot(connectionId)
     const unlisted = (caller.access?.stacks ? [] : ids).filter((key) => {
-      const [id = '', kind] = key.split(' ')
-      return until === null || (kind !== undefined && (state?.services.has(id) || state?.nodes.has(id)))
+      const { objectId, kind } = parseProblemKey(key)
+      return until === null || (kind !== '' && (state?.services.has(objectId) || state?.nodes.has(objectId)))
     })
     const keys = new Set([...problems.map(({ key }) => key), ...unlisted])
     const covered = new Set([...keys].flatMap(listKeysOfMute))
@@ -126,8 +126,8 @@ export class Problems {
       )
       const ended = mutes.filter(({ key, until }) => {
         if (until !== UNTIL_RESOLVED) return Date.parse(until) <= Date.now()
-        const [subject = '', kind = ''] = key.split(' ')
-        const health = state?.services.get(subject)?.health
+        const { objectId, kind } = parseProblemKey(key)
+        const health = state?.services.get(objectId)?.health
         if (current.has(key) || health === 'updating' || health === 'rollingBack') return false
         const checks = (this.#goneChecks.get(`${id} ${key}`) ?? 0) + 1
         goneChecks.set(`${id} ${key}`, checks)
