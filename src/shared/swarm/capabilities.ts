@@ -45,6 +45,14 @@ export function getCapabilities(
   return { hasServers: !isInVm, isLocal: isOnlyEngine && isUsersComputer }
 }
 
+/** On macOS and Windows, a local Engine always runs in a virtual machine, even if its tool is unknown. */
+export const isInLocalVm = (
+  endpoint: Endpoint,
+  platform: string,
+  nodes: readonly NamedNode[] = [],
+): boolean =>
+  endpoint.kind === 'local' && (platform !== 'linux' || !getCapabilities({ endpoint }, nodes).hasServers)
+
 /** A node without a shell lacks some metrics, but its Engine is connected. */
 export const isNodeDisconnected = (metricsError: Pick<AppErrorData, 'code'> | undefined): boolean =>
   metricsError !== undefined && metricsError.code !== 'host.noShell'

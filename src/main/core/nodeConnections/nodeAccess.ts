@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises'
 import { isLive, type Endpoint } from '../../../shared/model/connection.ts'
 import type { NodeAccess } from '../../../shared/model/swarm/node.ts'
 import { isAddress, isInRange } from '../../../shared/network/addresses.ts'
-import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
+import { isInLocalVm } from '../../../shared/swarm/capabilities.ts'
 import { bareHost } from '../dockerEndpoints/endpoint.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'
@@ -16,11 +16,9 @@ export async function resolveNodeAccess(
   hostname = '',
 ): Promise<NodeAccess | null> {
   if (endpoint.kind === 'demo') return null
-  // Docker's VM forwards published ports to this computer. On macOS and Windows, there is always a VM.
-  if (endpoint.kind === 'local')
-    return deps.platform === 'linux' && getCapabilities({ endpoint }, [{ hostname }]).hasServers
-      ? null
-      : { address: '127.0.0.1', isDirect: true }
+  // Docker's VM forwards published ports to this computer.
+  if (isInLocalVm(endpoint, deps.platform, [{ hostname }])) return { address: '127.0.0.1', isDirect: true }
+  if (endpoint.kind === 'local') return null
   const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, deps) : []
   const host = bareHost((route.at(-1) ?? endpoint).host)
   const isDirect = route.length <= 1 && route.every(({ proxyCommand }) => proxyCommand === null)

@@ -62,6 +62,15 @@ describe('a draft', () => {
     expect(store.secrets.get(owners.setup(id, null))).toBe('correct horse')
   })
 
+  it.each([
+    ['/nowhere/docker.sock', 1],
+    ['/nowhere/.docker/desktop/docker.sock', 0],
+  ])('for the local socket %s starts with %i servers', { tags: 'linux' }, async (socket, count) => {
+    const { setups, clusters } = await start()
+    const saved = await clusters.add({ name: 'local', readOnly: false, endpoint: { kind: 'local', socket } })
+    expect((await setups.create(undefined, saved.id)).choices.machines).toHaveLength(count)
+  })
+
   it.each([false, true])(
     'starts a new swarm with a connected server, unless it is read-only (%s)',
     async (readOnly) => {

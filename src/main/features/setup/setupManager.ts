@@ -3,6 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Setup, SetupSummary } from '../../../shared/model/setup/setup.ts'
 import { routeForEndpoint } from '../../../shared/model/setup/setupChoices.ts'
+import { isInLocalVm } from '../../../shared/swarm/capabilities.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
 import { createInstanceId } from '../../core/store/processInstance.ts'
 import { owners } from '../../core/store/secrets.ts'
@@ -94,8 +95,7 @@ export class SetupManager {
     const connection = clusters.connection(connectionId)
     const { endpoint, readOnly, demo } = connection
     const way = routeForEndpoint(endpoint)
-    const isDockerDesktop = endpoint.kind === 'local' && process.platform !== 'linux'
-    if (way === null || readOnly || demo || isDockerDesktop) return empty
+    if (way === null || readOnly || demo || isInLocalVm(endpoint, process.platform)) return empty
     const machine = { id: 'connected', way }
     const document = await this.#withSshAccountOf(connection, empty)
     await secrets.saveAll(owners.setup(document.id, machine.id), secrets.forEndpoint(connectionId, endpoint))
