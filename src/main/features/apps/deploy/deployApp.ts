@@ -27,6 +27,7 @@ import { canaryName } from '../canary/canarySpec.ts'
 import { pruneVersions, getRetainedVersions } from '../images/pruneVersions.ts'
 import { watchAppRollout } from './watchAppRollout.ts'
 import { toHtpasswdEntry } from './resolveAppResources.ts'
+import { createOnFreePort } from './freePort.ts'
 import { planDeploy, withStageHint } from './planDeploy.ts'
 import { proxySetupStep } from '../proxy/proxySetupStep.ts'
 import { shouldResumeDeploy, recordBuild } from '../build/recordBuild.ts'
@@ -123,8 +124,16 @@ export async function deployApp(
       const siteGuard = await tools.guardSites?.(deploy, stopSignal)
       const stepEngine = await stepTools.engine(stopSignal)
       if (existing === undefined) {
-        const options = { registryAuth, about: `service ${app}` }
-        serviceId = (await createService(stepEngine, buildSpec(null), stopSignal, options)).id
+        const create = (publishedPort: number | undefined) => {
+          const finalPlan = { ...plan, action: { ...action, publishedPort } }
+          const spec = buildVersionSpec(built(), { ...deployInfo, plan: finalPlan }, null)
+          return createService(stepEngine, spec, stopSignal, { registryAuth, about: `service ${app}` })
+        }
+        const { publishedPort } = action
+        const isAutomaticPort = publishedPort !== undefined && input.publishedPort === undefined
+        serviceId = (
+          await (isAutomaticPort ? createOnFreePort(publishedPort, create) : create(publishedPort))
+        ).id
       } else {
         const apply = (service: RawService): RawSpec =>
           buildSpec(port === currentRecord?.port ? service.Spec : withAssignedPorts(service))
@@ -230,7 +239,8 @@ export async function deployApp(
     },
     warnings: [],
     undo: existing === undefined ? { kind: 'app.remove', app, volumes: [] } : null,
-    action,
+    // An automatic port can still change, so it is not recorded.
+    action: { ...action, publishedPort: input.publishedPort },
     version: () => (wasSpecSubmitted && portProblem === null ? built().image : undefined),
   }
 }

@@ -15,6 +15,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { findPortConflicts, listPublishedPorts } from '../../services/index.ts'
 import { variablesOf, type AppResources, type DeployApp } from '../appSpec.ts'
+import { findFreePort } from './freePort.ts'
 import { resolveAppResources } from './resolveAppResources.ts'
 import { folderOf } from '../build/inspectSource.ts'
 import { inheritedLabels } from '../previewEnvironments/inheritedSettings.ts'
@@ -69,14 +70,6 @@ export function withStageHint(
     message: `${error.message.replace(/\.$/, '')}. The image was built from the Dockerfile stage ${builtStage}.`,
     hint: `${error.hint} You can choose another Dockerfile stage in the Build section: ${formatList(others)}.`,
   })
-}
-
-/** Starts at the same port as Docker does. */
-function findFreePort(services: readonly Service[]): number {
-  const used = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
-  let port = 30_000
-  while (used.has(port)) port += 1
-  return port
 }
 
 function assertPortAvailable(
