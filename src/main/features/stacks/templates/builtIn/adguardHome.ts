@@ -20,7 +20,7 @@ export const adguardHome = defineTemplate({
       value: '53',
     },
   ],
-  checkedAgainst: [{ repository: 'AdguardTeam/AdGuardHome', version: 'v1.0.2' }],
+  checkedAgainst: [{ repository: 'AdguardTeam/AdGuardHome', version: '75e43ab5b2' }],
   firstVisit: {
     access: 'firstVisitor',
     note: 'Open the application right after the deploy and finish the setup wizard. In the wizard, use port 3000 for the web interface and port 53 for DNS. The DNS server runs on the chosen node and accepts queries from anyone, so do not expose its port to the internet.',

@@ -16,7 +16,7 @@ export const monitoring = defineTemplate({
     { name: 'KEEP', label: 'Metrics retention', description: 'For example, 15d.', value: '15d' },
   ],
   checkedAgainst: [
-    { repository: 'prometheus/prometheus', version: 'v3.13.7' },
+    { repository: 'prometheus/prometheus', version: 'v3.13.2' },
     { repository: 'prometheus/node_exporter', version: 'v1.12.1' },
     { repository: 'grafana/grafana', version: '7a86cb53b2' },
     { repository: 'grafana/grafana', version: '07754534fb' },
