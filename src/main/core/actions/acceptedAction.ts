@@ -36,7 +36,7 @@ export interface StepStatus {
   readonly evidence?: string | undefined
   readonly failedServices?: string[]
   readonly hasNodeFault?: boolean
-  /** Replaces the undo, for an action that had to wait before it could plan its changes. */
+  /** Replaces the undo, if the action planned its changes late or ended without any. */
   readonly undo?: Action | null
 }
 

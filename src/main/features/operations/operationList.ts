@@ -112,7 +112,7 @@ export class OperationList implements Listed {
       progress?.total === before.progress?.total
     if (isUnchanged) return
     const at = new Date().toISOString()
-    const nextUndo = undo ?? before.undo
+    const nextUndo = undo === undefined ? before.undo : undo
     const wouldUndoFail = hasNodeFault === true && ROLLBACK_KINDS.has(nextUndo?.kind ?? '')
     entry.operation = {
       ...before,

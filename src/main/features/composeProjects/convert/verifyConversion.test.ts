@@ -83,7 +83,11 @@ it('sends no HTTP request to a database, or to a server that sends a greeting', 
 })
 
 it('expects nothing that did not respond under Compose', async () => {
-  expect(await convert(route, () => ({ http: 'noRoute' }), loseConnection)).toEqual({ recorded: 'skipped' })
+  expect(await convert(route, () => ({ http: 'noRoute' }), loseConnection)).toMatchObject({
+    recorded: 'skipped',
+    state: 'converged',
+    isUnverified: true,
+  })
   expect(await convert(port, () => ({}), loseConnection)).toMatchObject({
     state: 'converged',
     isUnverified: true,

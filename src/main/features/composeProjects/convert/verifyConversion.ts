@@ -82,10 +82,13 @@ export function verifyConversion(
           isUnverified: true,
           detail: `Swarmdeck did not check ${formatList(silent)}, which did not respond under Compose`,
         }
-      if (failures.size === 0)
-        return expected.length === 0
-          ? null
-          : { state: 'converged', detail: 'The ports and routes respond as before' }
+      if (expected.length === 0)
+        return {
+          state: 'converged',
+          isUnverified: true,
+          detail: 'Swarmdeck found no port or route to check, so test the app yourself',
+        }
+      if (failures.size === 0) return { state: 'converged', detail: 'The ports and routes respond as before' }
       const list = formatList([...failures.values()])
       if (attempt.elapsedMs() > START_TIMEOUT_MINUTES * 60_000)
         return {

@@ -38,7 +38,7 @@ it.each(['converged', 'failed'] as const)('ends a conversion as %s if its check 
     objects: [],
     services: [],
     removed: [],
-    replacement: { start: () => ({ steps: [], verify }) },
+    replacement: { start: () => ({ steps: [], verify, mayBeDown: () => true }) },
   })
   const { tools, signal } = swarm.context()
   const updates = runDeploySteps(pending, { secrets: {}, configs: {} }, tools, swarm.steps, signal)

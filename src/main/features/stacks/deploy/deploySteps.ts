@@ -275,7 +275,7 @@ export function runDeploySteps(
     describeState: () =>
       `${replacement?.mayBeDown() ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${requests.summarize()}`,
   }
-  const updates = withConversionCheck(runSteps(steps, summary, tools, signal), replacement?.verify, signal)
+  const updates = withConversionCheck(runSteps(steps, summary, tools, signal), replacement, signal)
   return confirmSpecs(updates, pendingPlan, tools, signal)
 }
 
