@@ -159,13 +159,11 @@ RUN dd if=/dev/urandom of=/large bs=1M count=${megabytes}\nCOPY page /www/\nEXPO
     await expectLittleInTunnel(await deploy({ page: 'third' }, 'node3'), ['node1', 'node2'])
     expect(await listUnnamed()).toBe(unnamedBefore)
 
-    await sh('node2', 'chmod -x /usr/bin/ssh-keygen')
-    onTestFinished(async () => void (await sh('node2', 'chmod +x /usr/bin/ssh-keygen')))
+    // Swarmdeck caches whether the program exists, so break it instead of removing it.
+    await sh('node2', 'ln -s /bin/false /usr/local/bin/ssh-keygen')
+    onTestFinished(async () => void (await sh('node2', 'rm /usr/local/bin/ssh-keygen')))
     const relayed = await deploy({ Dockerfile: Dockerfile.replace('bs=1M', 'bs=100k') })
-    // Swarmdeck remembers for five minutes that node2 has an SSH client, so it may try to log in first.
-    expect(relayed).toMatch(
-      /to node2 through Swarmdeck, because node2 (?:could not log in|has no SSH client)/,
-    )
+    expect(relayed).toContain('to node2 through Swarmdeck, because node2 could not log in')
     expect(await readTunnelShare('node2')).toBeGreaterThan(0.09)
   })
 

@@ -6,6 +6,8 @@ import { runAction } from '../../../testing/actions/runAction.ts'
 import { fakeEngine, type FakeEngine, type FakeRequest } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
+import { sampleState, sampleTask } from '../../../testing/state/samples.ts'
+import { stub } from '../../../testing/stub.ts'
 
 beforeAll(startFastClock)
 
@@ -369,3 +371,28 @@ test.each([
   })
   expect(updates()).toHaveLength(count)
 })
+
+// Without the restart, `UpdateCredentials` would drop the credentials to keep the task with its data.
+test.each([
+  [['node.id==a'], 8],
+  [[], 7],
+])(
+  'sending credentials restarts a task only if its constraints are outdated: %j',
+  async (constraints, ForceUpdate) => {
+    const image = `good:1@${digest}`
+    const ContainerSpec = { Image: image, Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] }
+    const stored = {
+      version: 5,
+      spec: { ...startingSpec(), TaskTemplate: { ContainerSpec, ForceUpdate: 7 } },
+    }
+    await serviceEngine(stored)
+    if (fake === undefined) throw new Error('The engine did not start.')
+    const state = sampleState({
+      tasks: [sampleTask({ serviceId: 'id-web', storage: stub({ constraints }) })],
+    })
+    const tools = toolsWith({ logins: async () => 'bG9naW4=', clusterState: async () => state })
+    const input = action.parse({ kind: 'service.image', service: 'web', image, withRegistryAuth: true })
+    await runAction(input, { engine: fake.engine, tools, signal })
+    expect(updates()).toMatchObject([{ registryAuth: 'bG9naW4=', body: { TaskTemplate: { ForceUpdate } } }])
+  },
+)

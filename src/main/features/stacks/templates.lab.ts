@@ -6,6 +6,7 @@ import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 import { tryTemplate } from '../../../testing/stacks/tryTemplate.ts'
+import { loadStack } from '../../core/compose/loadStack.ts'
 import { builtInTemplates } from './templates/builtIn/index.ts'
 
 const stack = 'tmpl'
@@ -54,6 +55,17 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
         const existing = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
         expect(existing.toSorted(), formatOperation(now)).toEqual(wanted.toSorted())
       })
+      for (const { name, image: original = '' } of loadStack(source).file?.services ?? []) {
+        const mode = dockerOn(
+          1,
+          'service',
+          'inspect',
+          '-f',
+          '{{.Spec.EndpointSpec.Mode}}',
+          `${stack}_${name}`,
+        )
+        expect(mode, name).toBe(/postgres|mariadb|mysql|redis|valkey/.test(original) ? 'dnsrr' : 'vip')
+      }
       await lab.stop(started)
     },
   )
