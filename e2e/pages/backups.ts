@@ -1,5 +1,5 @@
 // Sets up nightly backups.
-import { type Locator, expect } from '@playwright/test'
+import { expect } from '@playwright/test'
 import { ActionDialog } from './actionDialog.ts'
 import type { Screen } from './cluster.ts'
 
@@ -7,8 +7,6 @@ interface BackupSetup {
   /** An existing folder on this computer. */
   readonly folder: string
   readonly passphrase: string
-  /** Called for every click, so that a spec can count them. */
-  readonly click?: (target: Locator) => Promise<void>
   /** Deriving the key from the passphrase is slow when other tests keep the CPU busy. */
   readonly timeout?: number
 }
@@ -16,17 +14,17 @@ interface BackupSetup {
 /** Starts on any page of the cluster, and waits until the first backup has passed its restore test. */
 export async function setUpBackups(
   screen: Screen,
-  { folder, passphrase, click = (target) => target.click(), timeout = 600_000 }: BackupSetup,
+  { folder, passphrase, timeout = 600_000 }: BackupSetup,
 ): Promise<void> {
   const { page } = screen
   const dialog = new ActionDialog(page)
-  await click(page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link', { name: 'Backups' }))
+  await page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link', { name: 'Backups' }).click()
   await expect(screen.button('Set up backups…')).toBeVisible({ timeout })
-  await click(screen.button('Set up backups…'))
+  await screen.button('Set up backups…').click()
   await dialog.field('Folder').fill(folder)
   for (const label of ['Passphrase', 'Repeat the passphrase'])
     await dialog.root.getByLabel(label, { exact: true }).fill(passphrase)
-  await click(dialog.button('Start backups'))
+  await dialog.button('Start backups').click()
   await expect(dialog.root).toBeHidden({ timeout })
   await expect(screen.region('Backup status')).toContainText(/Backed up .*Restore tested.*Next backup/, {
     timeout,

@@ -1,7 +1,8 @@
 // Follows docs/getting-started.md on three new servers, and counts the clicks. Then recovers from a lost node.
-import { mkdirSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pinnedImage } from '../../src/shared/imageTags.ts'
+import { backupManifest } from '../../src/shared/storage/backup.ts'
 import { expectSettled } from '../../src/testing/settled/expectSettled.ts'
 import { expect, test } from '../fixtures/machines.ts'
 import { connectToWindow } from '../fixtures/settled.ts'
@@ -110,6 +111,26 @@ test(
     expect.soft(total - beforeBackups).toBeLessThanOrEqual(7)
     expect.soft(total).toBeLessThanOrEqual(18)
 
+    await test.step('the backup is encrypted, tested, complete and scheduled', async () => {
+      await screen.operations.expectDone('Backing up all data')
+      const read = (pattern: string): unknown[] =>
+        globSync(join(folder, pattern)).map((path) => JSON.parse(readFileSync(path, 'utf8')))
+      const backups = read('*/shop_db/*.json').map((each) => backupManifest.parse(each))
+      expect.soft(backups).toMatchObject([{ encrypted: true, tested: { passed: true } }])
+      expect
+        .soft(read('_definitions/**/*.json'))
+        .toMatchObject([
+          { secretValues: true, needsSecrets: false, missingCount: 0, ruleId: backups[0]?.ruleId },
+        ])
+      await screen
+        .region('Backup status')
+        .getByRole('link', { name: /^Next backup/ })
+        .click()
+      await expect
+        .soft(screen.main.getByRole('row', { name: /Back up all data.*daily at 03:00/ }))
+        .toContainText('Active')
+    })
+
     await page.waitForTimeout(ALERT_DELAY_MS)
     for (const route of [
       'overview',
@@ -126,6 +147,7 @@ test(
       if (route === 'cluster')
         await expect(screen.main).toContainText('Restricted on all nodes', { timeout: 90_000 })
       await expectNoWarning(route)
+      await expect.soft(screen.main).not.toContainText(/no (data )?backup/i)
     }
     await expect(screen.region('History')).toBeHidden()
     await screen.goTo('overview')

@@ -12,6 +12,7 @@ import {
 } from '../../../testing/lab/isolatedLabApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
+import { formatOperation } from '../../../testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
@@ -62,9 +63,9 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
     removeFolder(folder)
   })
 
-  it('is restarted on its node when Swarmdeck starts again, and the temporary constraint is then removed', async () => {
+  it('is restarted on its node after a crash during a migration, which can then be repeated', async () => {
     await create('ballast', 'node1', '--replicas', '3')
-    await create('app', 'node1', '--mount', 'type=volume,source=data,target=/data')
+    await create('app', 'node1', '--replicas', '2', '--mount', 'type=volume,source=data,target=/data')
     await docker('service', 'update', '-d', '--constraint-rm', 'node.hostname==node1', 'app')
     const migration = {
       kind: 'volume.migrate',
@@ -72,15 +73,35 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
       name: 'data-2',
       options: {},
       image,
+      copy: true,
+      stopFirst: true,
     } as const
     const steps = { stop: 0, copy: 1 }
-    await killDuringStep(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
+    await killDuringStep(lab, folder, migration, steps.copy)
     expect(await constraintsOf('app')).toMatch(/previous-task!=none node\.id==/)
 
-    swarmdeck = await startLabInstance(lab, folder)
-    await swarmdeck.preview(await swarmdeck.connect('node1'), { kind: 'service.restart', service: 'ballast' })
+    const next = (swarmdeck = await startLabInstance(lab, folder))
+    const connection = await next.connect('node1')
+    await next.preview(connection, { kind: 'service.restart', service: 'ballast' })
     await eventually(async () => expect(await constraintsOf('app')).toBe(''), 90_000)
-    expect(await tasksOf('app')).toMatch(/^node1 Running/)
+    expect((await tasksOf('app')).match(/^node1 Running/gm)).toHaveLength(2)
+    const audit = await next.app.handlers.actions.audit({ limit: 5 }, next.context)
+    expect(audit.map(({ what }) => what)).toContain('service.scale')
+
+    // The crash may have come before the target volume was created.
+    await docker('volume', 'create', 'data-2')
+    await expect(next.preview(connection, migration)).rejects.toMatchObject({ field: 'name' })
+    // The partial copy must be removable, although the copy's container still exists.
+    const removal: ActionInput = {
+      kind: 'volume.remove',
+      volumes: [{ node: 'node1', name: 'data-2' }],
+      force: true,
+    }
+    for (const input of [removal, migration]) {
+      const ended = await next.runToEnd(connection, input)
+      expect(ended.state, formatOperation(ended)).toBe('converged')
+    }
+    expect((await docker('ps', '-qf', 'volume=data-2')).split('\n')).toHaveLength(2)
   })
 
   it('keeps its constraint while its node is down or removed, unless the loss is accepted', async () => {
