@@ -1,4 +1,4 @@
-// `npm run screenshots [-- FOLDER] [--only demo|machines|trouble|sizes] [--demo NAME]`: takes screenshots of the app.
+// `npm run screenshots [-- FOLDER] [--only demo|guide|machines|trouble|sizes] [--demo NAME]`: takes screenshots of the app.
 // With FOLDER, it takes every screenshot in the light and dark themes. Some are also taken in a narrow
 // window.
 // Without FOLDER, it updates the manual's screenshots in docs/screenshots.
@@ -12,7 +12,7 @@ import { ensureBuilt } from './ensureBuilt.ts'
 import { root } from './nodeVersion.mjs'
 import { Camera } from './screenshots/takeScreenshot.ts'
 import { captureDemo } from './screenshots/demo.ts'
-import { captureLab, captureFailuresOnly } from './screenshots/lab.ts'
+import { captureGuide, captureLab, captureFailuresOnly } from './screenshots/lab.ts'
 import { captureSizes } from './screenshots/windowSizes.ts'
 
 const { values, positionals } = parseArgs({
@@ -20,8 +20,8 @@ const { values, positionals } = parseArgs({
   options: { only: { type: 'string' }, demo: { type: 'string' } },
   allowPositionals: true,
 })
-if (values.only !== undefined && !['demo', 'machines', 'trouble', 'sizes'].includes(values.only))
-  throw new Error(`--only takes demo, machines, trouble or sizes, not ${values.only}.`)
+if (values.only !== undefined && !['demo', 'guide', 'machines', 'trouble', 'sizes'].includes(values.only))
+  throw new Error(`--only takes demo, guide, machines, trouble or sizes, not ${values.only}.`)
 const folder = positionals[0] ?? join(root, 'docs', 'screenshots')
 const manual = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)]
   .filter((name) => name.endsWith('.md'))
@@ -36,6 +36,7 @@ try {
   const takeAll = values.only === undefined && values.demo === undefined
   if (takeAll || values.only === 'demo' || values.demo !== undefined)
     failed.push(...(await captureDemo(session, camera, values.demo)))
+  if (takeAll || values.only === 'guide') await captureGuide(session, camera)
   if (takeAll || values.only === 'machines') await captureLab(session, camera)
   // `--only trouble` is a faster subset of `--only machines`. It captures the failures but not the setup wizard.
   if (values.only === 'trouble') await captureFailuresOnly(session, camera)

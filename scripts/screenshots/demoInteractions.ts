@@ -32,11 +32,6 @@ export async function searchLog(page: Page): Promise<void> {
   await search.press('Enter')
 }
 
-export async function chooseTemplate(page: Page): Promise<void> {
-  await page.getByRole('main').getByText('Web and database').first().click()
-  await page.getByRole('combobox', { name: 'Storage node' }).waitFor()
-}
-
 export async function testShare(page: Page): Promise<void> {
   await page.getByRole('link', { name: 'New NFS volume' }).first().click()
   await page.getByRole('textbox', { name: 'Server' }).fill('nas.example.test')
@@ -92,16 +87,28 @@ export async function typeUnknownKey(page: Page): Promise<void> {
   await page.getByRole('region', { name: 'Problems' }).locator('[data-severity=error]').first().waitFor()
 }
 
-/** Changes the first service's tag, adds a service and opens the plan. */
+/** Replaces text in the editor's first line that contains it. */
+async function replaceInEditor(page: Page, text: string, replacement: string): Promise<void> {
+  const line = page.getByRole('main').locator('.cm-line', { hasText: text }).first()
+  const edited = (await line.innerText()).trim().replace(text, replacement)
+  await line.click()
+  await page.keyboard.press('End')
+  await page.keyboard.press('Shift+Home')
+  await page.keyboard.insertText(edited)
+}
+
+/** Changes a service, adds another and opens the plan with their fields. */
 export async function planUpdate(page: Page): Promise<void> {
-  await moveToLine(page, 4)
-  await page.keyboard.insertText('-rc1')
+  await replaceInEditor(page, 'api:2.31.4', 'api:2.31.5')
+  await replaceInEditor(page, 'info', 'warn')
+  await replaceInEditor(page, 'replicas: 4', 'replicas: 6')
   await moveToLine(page, 2)
   await page.keyboard.insertText(
     '\n  banner:\n    image: registry.example.com/shop/banner:1.2.0\n    deploy:\n      replicas: 2',
   )
   await press('Review and deploy')(page)
   await page.getByRole('status', { name: 'Plan summary' }).waitFor({ timeout: 60_000 })
+  for (const name of ['api', 'banner']) await press(new RegExp(`^\\w+ service ${name}`))(page)
 }
 
 /** Returns while the deploy is still in progress. */

@@ -9,8 +9,20 @@ import { freshLab, type FreshLab, type FreshLabOptions } from '../../e2e/lab/fre
 import { makeBase } from '../lab/labControl.ts'
 import { root } from '../nodeVersion.mjs'
 import { type Camera, withWindow } from './takeScreenshot.ts'
+import type { LabContext } from './labContext.ts'
 import { captureSetup } from './setup.ts'
 import { captureNoSwarm, captureFailures } from './failures.ts'
+import { captureServerCheck, captureTemplate } from './guide.ts'
+
+export async function captureGuide(session: DesktopSession, camera: Camera): Promise<void> {
+  await withLab(session, { hosts: 3, system: 'bare' }, (machines) =>
+    withWindow(
+      session,
+      async (open) => await captureServerCheck({ page: await open('/'), machines, camera }),
+    ),
+  )
+  await withSwarm(session, camera, captureTemplate)
+}
 
 export const captureLab = (session: DesktopSession, camera: Camera): Promise<void> =>
   withLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
@@ -29,11 +41,19 @@ export const captureLab = (session: DesktopSession, camera: Camera): Promise<voi
 
 /** Takes only the screenshots of swarm failures. Skipping the setup wizard saves a few minutes. */
 export const captureFailuresOnly = (session: DesktopSession, camera: Camera): Promise<void> =>
+  withSwarm(session, camera, captureFailures)
+
+/** Opens the Overview of an empty swarm with three managers. */
+const withSwarm = (
+  session: DesktopSession,
+  camera: Camera,
+  take: (context: LabContext) => Promise<void>,
+): Promise<void> =>
   withLab(session, { hosts: 3, managers: 3 }, (machines) =>
     withWindow(session, async (open, { home, data }) => {
       trustHostKeys(machines, 3, home)
       const id = saveConnection(data, { name: 'prod-eu', endpoint: machines.ssh('node1') })
-      await captureFailures({ page: await open(`/c/${id}/overview`), machines, camera })
+      await take({ page: await open(`/c/${id}/overview`), machines, camera })
     }),
   )
 
@@ -49,7 +69,7 @@ async function withLab(
     return
   }
   // The first build of a system takes longer than a lab waits for a host.
-  await Promise.all(['sid', ...Object.values(options.more ?? {})].map(makeBase))
+  await Promise.all([options.system ?? 'sid', ...Object.values(options.more ?? {})].map(makeBase))
   const machines = await freshLab(options)
   try {
     session.giveToUser(machines.key)

@@ -27,7 +27,7 @@ export async function captureSetup({ page, machines, camera }: LabContext): Prom
   // Remove the focus ring from the input.
   await setup.headline.click()
   await waitForRender(page)
-  await camera.take(page, 'setup-check', { narrow: true })
+  await camera.take(page, 'setup-problems', { narrow: true })
   await setup.setTestImage('registry.lab:5000/web:1.0')
 
   const path = new URL(page.url()).hash.slice(1)
