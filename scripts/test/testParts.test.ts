@@ -15,8 +15,8 @@ test.each([
 })
 
 test.each([
-  ['src/main/features/setup/newSwarm.lab.ts', [], true],
-  ['src/main/features/setup/newSwarm.lab.ts', ['apps', 'setup'], true],
+  ['src/main/features/setup/joinSwarm.lab.ts', [], true],
+  ['src/main/features/setup/joinSwarm.lab.ts', ['apps', 'setup'], true],
   ['src/main/features/setup/failures.lab.ts', ['setup'], false],
   ['src/main/features/setup/failures.lab.ts', ['setup/'], true],
   ['src/main/core/docker/connection/connection.lab.ts', ['connections'], true],
