@@ -218,3 +218,17 @@ it('advises commands that keep a shared network’s name, isolation, aliases and
     '{ external: true, name: front }',
   ])
 })
+
+it('suggests a separate volume for each mount that is left behind', async () => {
+  const Mounts = ['/data', '/srv/data'].map((Destination, index) => ({
+    Type: 'volume',
+    Name: `old${index}`,
+    Destination,
+    RW: true,
+  }))
+  const findings = await compare({ inspected: { Mounts } })
+  expect(findings.map(({ hint }) => hint.match(/(?<=“).*?(?=”)/g))).toEqual([
+    ['web-data:/data', 'web-data: { external: true, name: old0 }'],
+    ['web-srv-data:/srv/data', 'web-srv-data: { external: true, name: old1 }'],
+  ])
+})

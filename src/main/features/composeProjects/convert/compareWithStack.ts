@@ -82,6 +82,7 @@ async function compareMounts(container: InspectedContainer, { key, name, spec }:
     if (!isWritable || planned.get(cleanPath(target)) === cleanSource(source)) continue
     if (isMarked(spec.Labels ?? {}, 'disposable', target)) continue
     const discard = `If the data does not matter, add swarmdeck.data.disposable=${target} under deploy.labels.`
+    const volume = `${key}${target.replaceAll(/\W+/g, '-')}`
     const lost = `${name} would start without its data in ${target}`
     if (isHostPath(source)) {
       if (!isSystemPath(source))
@@ -89,7 +90,7 @@ async function compareMounts(container: InspectedContainer, { key, name, spec }:
     } else if (!isAnonymous || (await hasData(container, mount, context)))
       refuse(
         `${lost}, which is ${isAnonymous ? 'an anonymous volume' : `the volume ${source}`}.`,
-        `Mount “${key}-data:${target}”, and add “${key}-data: { external: true, name: ${source} }” to the top-level volumes. ${discard}`,
+        `Mount “${volume}:${target}”, and add “${volume}: { external: true, name: ${source} }” to the top-level volumes. ${discard}`,
       )
   }
   const local = findLocalMounts(spec, undefined).map(({ source }) => source)
