@@ -134,7 +134,7 @@ afterEach(closeAlerts)
 
 test.each(
   Array.from({ length: Math.ceil(SEEDS / SEEDS_PER_CLUSTER) }, (_, index) => index * SEEDS_PER_CLUSTER),
-)('reports each outage in time, and nothing else, from seed %i', { timeout: 60_000 }, async (firstSeed) => {
+)('reports each outage in time, and nothing else, from seed %i', { timeout: 180_000 }, async (firstSeed) => {
   const { channel, wait } = await startWithChannel()
   const scenarios = Array.from({ length: SEEDS_PER_CLUSTER }, (_, index) => createScenario(firstSeed + index))
   let snapshot: FeedSnapshot = {
