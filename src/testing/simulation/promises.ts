@@ -134,13 +134,19 @@ function* checkTold(recording: Recording): Violations {
     const isVisible = (sample: Sample): boolean => has(sample, kinds) && !has(sample, hiddenBy)
     const isOpen = (at: number): boolean =>
       listOpenAlerts(recording, at).some(({ topic }) => topics.includes(topic))
+    // An exit loses the undelivered alert about a full disk. "Swarmdeck was down" then covers that time.
+    const isReportedAfter = (at: number): boolean =>
+      listAlerts(recording).some((each) => {
+        const wasLost = topics.includes('swarmdeck') && (findUnrecordedExit(recording, each.at) ?? 0) >= at
+        return each.at > at && (topics.includes(each.topic) || (wasLost && each.topic === 'downtime'))
+      })
     for (const { at } of findLasting(recording, REACTION_MS, (each) => isVisible(each) && canSend(each)))
       if (!isOpen(at)) yield { at, text: `Told: the channel has no open alert for ${name}` }
     for (const { at, problems } of findLasting(recording, REACTION_MS, isVisible))
       if (!problems.some(({ key, link }) => problemKey.test(link ? key.replace(link.id, link.name) : key)))
         yield { at, text: `Told: no problem is listed for ${name}` }
     for (const { at } of findLasting(recording, REACTION_MS, (each) => isVisible(each) && !canSend(each)))
-      if (!isOpen(at) && !listAlerts(recording).some((each) => each.at > at && topics.includes(each.topic)))
+      if (!isOpen(at) && !isReportedAfter(at))
         yield { at, text: `Told: ${name} was not reported after the channel recovered` }
   }
 }
