@@ -6,6 +6,8 @@ import { tourPlans } from '../../../demo/seed/demoServices.ts'
 import { contract } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
+import { firstOf } from '../../../shared/util/streams.ts'
+import { waitForEnd } from '../../../testing/alwaysOnHost/hostFixture.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
@@ -82,11 +84,37 @@ test('the demo’s rules, runs and backups are separate from real ones, and are 
   expect(audit.filter(({ what }) => what === 'rule.remove')).toMatchObject([{ target: samples[0]?.name }])
 }, 120_000)
 
-test('the demo’s stack files have no warnings', async () => {
+async function openDemo() {
   const app = await testApp({ worksInBackground: true })
   onTestFinished(async () => void (await app.close()))
   const client = localClient(contract, app.handlers, app.context.caller)
   const { id: connectionId } = await client.connections.openDemo(undefined)
+  return { client, connectionId }
+}
+
+test.each([
+  { kind: 'service.scale', service: 'shop_api', replicas: 0 },
+  { kind: 'stack.remove', stack: 'shop' },
+] as const)(
+  'the samples run on first use, except one that would fail after $kind',
+  async (action) => {
+    const { client, connectionId } = await openDemo()
+    await firstOf(client.problems.watch({ connectionId }))
+    await waitForEnd(client, (await client.actions.run({ connectionId, action })).id)
+    const audit = await client.actions.audit({ connectionId, limit: 100 })
+    expect(audit.filter(({ who }) => who === 'demo')).toEqual([])
+
+    await client.backups.definitions({ connectionId })
+    const { rules } = await firstOf(client.automation.watch({ connectionId }))
+    expect(rules.flatMap(({ name, last }) => (last ? [[name, last.outcome]] : []))).toEqual([
+      ['Back up all data', 'done'],
+    ])
+  },
+  120_000,
+)
+
+test('the demo’s stack files have no warnings', async () => {
+  const { client, connectionId } = await openDemo()
   for (const stack of new Set(tourPlans.filter(({ replicas }) => replicas !== 0).map((each) => each.stack))) {
     const { source } = await client.stacks.export({ connectionId, stack })
     const { findings } = await client.stacks.plan({ connectionId, stack, source })

@@ -1,5 +1,6 @@
-// Sample rules for the demo swarm. Their history and backups are produced by actually running them. They are
-// removed when Swarmdeck quits.
+// Sample rules for the demo swarm. Their history and backups are produced by actually running them. To save
+// memory and time at startup, they are created only when the demo's rules or backups are first requested.
+// They are removed when Swarmdeck quits.
 import { hasTourSize } from '../../../demo/tour.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract, type Client, type Handlers } from '../../../shared/contract/index.ts'
@@ -16,7 +17,7 @@ interface Sample {
   readonly schedule?: string
   readonly action: ActionInput
   readonly on?: boolean
-  readonly runsAtStart?: boolean
+  readonly runsWhenCreated?: boolean
 }
 
 const SAMPLES: readonly Sample[] = [
@@ -24,13 +25,13 @@ const SAMPLES: readonly Sample[] = [
     name: 'Back up all data',
     schedule: 'daily at 02:00',
     action: { kind: 'backup.create', sources: [], destination: DEMO_DESTINATION, keep: { copies: 7 } },
-    runsAtStart: true,
+    runsWhenCreated: true,
   },
   {
     name: 'Clear expired sessions',
     schedule: 'daily at 04:30',
     action: { kind: 'service.exec', service: 'shop_api', command: 'echo Cleared 214 sessions' },
-    runsAtStart: true,
+    runsWhenCreated: true,
   },
   {
     name: 'Scale shop_web to 6 for the day',
@@ -85,12 +86,18 @@ export function openDemoRules(
   const run = async (connectionId: string, sample: Sample): Promise<void> => {
     const id = idOf(sample)
     const signal = withTimeout(work.signal, RUN_TIMEOUT_MS)
-    if (sample.runsAtStart === true && !signal.aborted) {
-      await client.automation.run({ id })
-      for await (const { runs } of client.automation.watch({ connectionId, runsOf: id }, { signal }))
-        if (runs[0]?.outcome !== 'running') break
-    }
+    if (sample.runsWhenCreated !== true || !(await canSucceed(connectionId, sample)) || signal.aborted) return
+    await client.automation.run({ id })
+    for await (const { runs } of client.automation.watch({ connectionId, runsOf: id }, { signal }))
+      if (runs[0]?.outcome !== 'running') break
   }
+
+  /** The user may have stopped or removed a sample's services, and a failed run would be listed as a problem. */
+  const canSucceed = (connectionId: string, { action }: Sample): Promise<boolean> =>
+    client.actions.preview({ connectionId, action }).then(
+      ({ consequences }) => consequences.every(({ tone }) => tone !== 'warn' && tone !== 'bad'),
+      () => false,
+    )
 
   function report(error: unknown): void {
     if (!isClosed) deps.log('warn', 'A demo sample could not be set up', { error: String(error) })
@@ -150,7 +157,7 @@ export function openDemoRules(
   }
   return {
     handlers: withSamples,
-    /** Adds the samples when the demo starts. Returns an unsubscribe function. */
+    /** Adds the sample revisions when the demo starts. Returns an unsubscribe function. */
     follow: (connectionId: string, feed: ClusterFeed): (() => void) => {
       if (!isIsolatedDemo(connectionId)) return () => {}
       let seededFor: string | undefined
@@ -160,9 +167,8 @@ export function openDemoRules(
         const createdAt = nodes.get(info?.nodeId ?? '')?.createdAt
         if (!feed.fresh || info === null || createdAt === undefined || createdAt === seededFor) return
         seededFor = createdAt
-        if (!isTour(connectionId)) return
-        const seeded = seedRevisions(client, connectionId, info.swarmId).then(() => void start(connectionId))
-        seeding.set(connectionId, seeded.catch(report))
+        if (isTour(connectionId))
+          seeding.set(connectionId, seedRevisions(client, connectionId, info.swarmId).catch(report))
       })
     },
     /**
