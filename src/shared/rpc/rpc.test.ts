@@ -485,12 +485,14 @@ describe('a bad frame', () => {
     expect((await call).code).toBe('rpc.disconnected')
   })
 
-  it('that reuses an ID closes the transport', async () => {
-    const { near: clientSide } = open()
+  it('that reuses the ID of an open call closes the transport', async () => {
+    const { near: clientSide, client } = open({ close: () => new Promise(() => {}) })
     const reasons: string[] = []
     clientSide.onClose((reason) => reasons.push(reason))
-    const frame = encodeFrame({ kind: 'call', id: 3, method: 'shop.owner', input: undefined })
+    const frame = encodeFrame({ kind: 'call', id: 3, method: 'shop.close', input: undefined })
     clientSide.send(frame)
+    // A lower ID is harmless.
+    expect(await client.owner()).toEqual({ name: 'Ada' })
     clientSide.send(frame)
     await flushMessages()
     expect(reasons).toEqual(['a duplicate request ID'])

@@ -21,7 +21,7 @@ type RequestFrame = Extract<ClientFrame, { kind: 'call' | 'listen' }>
 
 /**
  * Serves calls until the transport closes. Returns a function that closes the transport. The transport is
- * also closed if a frame is malformed, is too long, comes from another version, or reuses an ID.
+ * also closed if a frame is malformed, is too long, comes from another version, or reuses the ID of an open call.
  */
 export function serve<C extends Contract>(
   contract: C,
@@ -31,7 +31,6 @@ export function serve<C extends Contract>(
   options: ServeOptions = {},
 ): () => void {
   const open = new Map<number, OpenCall>()
-  let highestId = 0
 
   const respond = async (frame: RequestFrame, call: OpenCall): Promise<void> => {
     const { id } = frame
@@ -65,8 +64,7 @@ export function serve<C extends Contract>(
     switch (frame.kind) {
       case 'call':
       case 'listen': {
-        if (frame.id <= highestId) return transport.close('a duplicate request ID')
-        highestId = frame.id
+        if (open.has(frame.id)) return transport.close('a duplicate request ID')
         const credit = frame.kind === 'listen' ? new Credit(frame.credit) : null
         const call = { abort: new AbortController(), credit }
         open.set(frame.id, call)
