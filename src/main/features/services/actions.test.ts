@@ -372,7 +372,8 @@ test.each([
   expect(updates()).toHaveLength(count)
 })
 
-// Without the restart, `UpdateCredentials` would drop the credentials to keep the task with its data.
+// New credentials make Swarm replace a task whose constraints are outdated. An explicit restart lets the
+// preflight keep that task on the node with its data.
 test.each([
   [['node.id==a'], 8],
   [[], 7],
