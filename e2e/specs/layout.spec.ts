@@ -19,6 +19,8 @@ async function checkLayout(page: Page, label: string): Promise<void> {
     await page.setViewportSize(size)
     await waitUntilLoaded(page)
     const findFaults = async () => {
+      // A resize can move a chart under the pointer, and its tooltip covers the axis.
+      await page.mouse.move(0, 0)
       const { cutOff, overlapping } = await page.evaluate(measureText)
       return [
         ...overlapping,
@@ -76,6 +78,16 @@ test('logs show the whole names of global tasks and their nodes', async ({ demo 
       )
       .toEqual([])
   }
+})
+
+test('the last chart can be scrolled into view in a short window', async ({ demo }) => {
+  await demo.page.setViewportSize({ ...SMALLEST, height: 660 })
+  await demo.goTo('nodes/demo-node1')
+  await demo.tab('Metrics').click()
+  const chart = demo.main.getByRole('region', { name: 'Network' })
+  await chart.hover({ position: { x: 5, y: 5 } })
+  await demo.page.mouse.wheel(0, 500)
+  await expect(chart).toBeInViewport({ ratio: 0.99 })
 })
 
 test('at 200% zoom, the sidebar collapses and commands are shown whole', async ({ demo }) => {
