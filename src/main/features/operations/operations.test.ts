@@ -1,10 +1,14 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { runSteps } from '../../core/actions/steps.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
+import type { Log } from '../../core/deps.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
 import { WorkTracker } from '../../core/jobs/runningWork.ts'
+import { redact } from '../../core/log.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { UNUSED_ENGINE } from './actionRegistry.ts'
@@ -20,8 +24,8 @@ const guardSites: ActionTools['guardSites'] = async ({ services }) =>
     return { state: 'failed', detail: `${services.join()} is down` }
   }
 
-/** Runs an action that succeeds immediately, with a site check that always fails. */
-async function run(input: object) {
+/** Runs an action that has the given steps, with a site check that always fails. */
+async function run(input: object, steps: readonly Step[] = [], log: Log = () => {}) {
   const clusters = {
     connection: () => ({ name: 'prod' }),
     snapshot: () => state,
@@ -31,8 +35,8 @@ async function run(input: object) {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no other method is called
     clusters: clusters as unknown as Clusters,
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no other method is called
-    audit: { add: () => 1, settle: () => {} } as unknown as AuditLog,
-    log: () => {},
+    audit: { add: () => 1, settle: () => {}, noteFailure: () => {} } as unknown as AuditLog,
+    log,
     tools: () => toolsWith({ guardSites }),
     unfinished: { note: () => {}, forget: () => {} },
     work: new WorkTracker(),
@@ -44,7 +48,7 @@ async function run(input: object) {
         follow: {
           kind: 'steps',
           run: (tools, signal) =>
-            runSteps([], { done: () => 'Done', describeState: () => '' }, tools, signal),
+            runSteps(steps, { done: () => 'Done', describeState: () => '' }, tools, signal),
         },
         warnings: [],
         undo: null,
@@ -62,6 +66,24 @@ it('fails an action that breaks a site, if the action declares a site check', as
   const failed = await run({ kind: 'service.image', service: 'blog_web', image: 'web:2' })
   expect(failed).toMatchObject({ state: 'failed', detail: 'blog_web is down' })
   expect(await run(scale)).toMatchObject({ state: 'converged' })
+})
+
+it.each([
+  [new TypeError('the cause'), true],
+  [toAppError(new DOMException('the cause', 'AbortError'), 'Copy'), true],
+  [new AppError('engine.conflict', 'It is in use.', { cause: new Error('the cause') }), false],
+])('logs the cause of a failed step only if its message explains nothing: %s', async (error, isLogged) => {
+  const log = vi.fn<Log>()
+  const step: Step = {
+    title: 'Copy',
+    async *run() {
+      yield { detail: '' }
+      throw error
+    },
+  }
+  await run(scale, [step], log)
+  const fields = log.mock.calls.find(([level]) => level === 'warn')?.[2] ?? expect.unreachable()
+  expect(JSON.stringify(redact(fields)).includes('the cause')).toBe(isLogged)
 })
 
 it('takes the stack of a service from its label, not from its name', async () => {

@@ -129,7 +129,8 @@ export class ProgressTracker {
       log('warn', 'A step of an operation failed', {
         operationId: id,
         code: appError.code,
-        error: String(error),
+        // Only the stack traces explain a bug, or a cancellation that the user did not request.
+        error: ['internal', 'cancelled'].includes(appError.code) ? appError : String(error),
       })
       this.#list.update(
         id,
