@@ -5,6 +5,7 @@ import { isDamaged } from '../../../../shared/storage/backup.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { isLowSpaceError } from './guardDiskSpace.ts'
 import { findSizeDrops } from './retention.ts'
@@ -28,8 +29,9 @@ export async function* testAndPruneBackups(
       const engine = await steps.engine(signal)
       const plan = await planTest({ destination, copy: path, name }, { engine, tools, signal })
       notes.push(`restore tested: ${yield* runTest(plan, { tools, isScheduled: true }, signal)}`)
-    } catch (error) {
-      if (signal.aborted || !(error instanceof AppError)) throw error
+    } catch (thrown) {
+      if (signal.aborted) throw thrown
+      const error = toAppError(thrown, `Loading ${name}`)
       const message = `The backup of ${name} was written, but its restore test failed, so no older backup was deleted: ${error.message}`
       if (!isLowSpaceError(error)) throw new AppError(error.code, message, { hint: error.hint, cause: error })
       notes.push(`not tested, because ${backup.node} may not have space for a second copy`)

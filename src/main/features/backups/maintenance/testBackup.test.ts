@@ -62,6 +62,19 @@ test.each([
   expect(prune).toHaveBeenCalledTimes(prunes)
 })
 
+test('a rule reports that the backup was written if the connection breaks during its test', async () => {
+  vi.spyOn(loading, 'loadBackup').mockImplementationOnce(async function* () {
+    yield { detail: 'Loading' }
+    throw new Error('socket hang up')
+  })
+  const { backup, context } = setUp({ ruleId: 'nightly' })
+  const deps = { tools: context.tools, steps: swarm.steps }
+  await expect(
+    runToEnd(testAndPruneBackups(backup, { testVolumes: true }, deps, context.signal)),
+  ).rejects.toMatchObject({ code: 'link.lost', message: expect.stringContaining('was written, but') })
+  expect(prune).not.toHaveBeenCalled()
+})
+
 test.each([
   ['volume', 4000, 10_000, true, true],
   ['volume', 6000, 10_000, false, true],
