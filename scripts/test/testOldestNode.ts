@@ -1,5 +1,5 @@
-// `npm run test:oldestNode`: runs the built command and the store tests on the oldest accepted Node.js. It needs
-// Linux.
+// `npm run test:oldestNode`: runs the built command, and the store and compression tests, on the oldest accepted Node.js.
+// It needs Linux.
 //   npm run test:oldestNode -- 24.0.0     another version
 import { ensureNode } from '../../src/cli/ensureNodeVersion.ts'
 import { MIN_NODE_VERSION } from '../../src/cli/supportedNode.ts'
@@ -10,6 +10,7 @@ import { root } from '../nodeVersion.mjs'
 const FILTERS = [
   'e2e/shell/deploy',
   'core/store/',
+  'core/transfer/compression',
   'activityStore',
   'alertStore',
   'historyStore',

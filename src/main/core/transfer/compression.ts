@@ -11,6 +11,8 @@ type Bytes = AsyncIterable<Uint8Array>
 const CHUNK_BYTES = 2 ** 20
 /** A slow stream is flushed in smaller chunks, so that progress stays visible. */
 const MAX_CHUNK_AGE_MS = 500
+/** A zstd frame with a checksum and no content. */
+const EMPTY_FRAME = Buffer.from('28b52ffd240001000099e9d851', 'hex')
 
 export const compressStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(
@@ -20,7 +22,23 @@ export const compressStream = (data: Bytes, signal: AbortSignal): Bytes =>
   )
 
 export const decompressStream = (data: Bytes, signal: AbortSignal): Bytes =>
-  pipeThrough(data, createZstdDecompress({ chunkSize: CHUNK_BYTES }), signal)
+  pipeThrough(withoutEmptyLastFrame(data), createZstdDecompress({ chunkSize: CHUNK_BYTES }), signal)
+
+/**
+ * Node.js appends an empty frame if the last chunk is still queued when the compressor's input ends. That is
+ * valid zstd, but Node's own decompressor can fail on it, so saved backups are read without it.
+ */
+async function* withoutEmptyLastFrame(data: Bytes): Bytes {
+  const size = EMPTY_FRAME.length
+  let last: Uint8Array | undefined
+  for await (const chunk of data) {
+    if (last !== undefined && chunk.length >= size) yield last
+    // The frame may be split between chunks.
+    last = last !== undefined && chunk.length < size ? Buffer.concat([last, chunk]) : chunk
+  }
+  if (last === undefined) return
+  yield last.length > size && EMPTY_FRAME.equals(last.subarray(-size)) ? last.subarray(0, -size) : last
+}
 
 export const gzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(data, createGzip({ chunkSize: CHUNK_BYTES, level: 1 }), signal)
