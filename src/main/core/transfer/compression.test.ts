@@ -6,7 +6,7 @@ import { compressStream, decompressStream } from './compression.ts'
 
 const { signal } = new AbortController()
 
-/** Ends some time after its last chunk, as a decrypted or remote file does. */
+/** Yields the chunks and then waits before it ends, like the stream of an encrypted or remote file. */
 async function* readSlowly(...chunks: Uint8Array[]) {
   yield* chunks
   await pause(5)
@@ -15,7 +15,7 @@ async function* readSlowly(...chunks: Uint8Array[]) {
 test.each([
   { chunks: [] },
   { chunks: ['one frame'] },
-  // The last chunk is still queued at the end, so Node.js adds an empty frame.
+  // The input ends before the second chunk is compressed, so Node.js appends an empty zstd frame.
   { chunks: ['two ', 'frames'] },
 ])('restores $chunks, wherever the file is split', async ({ chunks }) => {
   const file = await buffer(compressStream(Readable.from(chunks.map((each) => Buffer.from(each))), signal))

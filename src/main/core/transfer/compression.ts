@@ -25,18 +25,22 @@ export const decompressStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(withoutEmptyLastFrame(data), createZstdDecompress({ chunkSize: CHUNK_BYTES }), signal)
 
 /**
- * Node.js appends an empty frame if the last chunk is still queued when the compressor's input ends. That is
- * valid zstd, but Node's own decompressor can fail on it, so saved backups are read without it.
+ * Node.js appends an empty frame if the compressor's input ends while a chunk is still waiting to be compressed.
+ * That is valid zstd, but Node's own decompressor can fail on it, so saved backups are read without it.
  */
 async function* withoutEmptyLastFrame(data: Bytes): Bytes {
   const size = EMPTY_FRAME.length
-  let last: Uint8Array | undefined
+  let last: Uint8Array = new Uint8Array()
   for await (const chunk of data) {
-    if (last !== undefined && chunk.length >= size) yield last
-    // The frame may be split between chunks.
-    last = last !== undefined && chunk.length < size ? Buffer.concat([last, chunk]) : chunk
+    if (chunk.length > size) {
+      if (last.length > 0) yield last
+      last = chunk
+    } else {
+      // A short chunk may be all or part of the empty frame, so keep it with the bytes before it.
+      last = Buffer.concat([last, chunk])
+    }
   }
-  if (last === undefined) return
+  // Empty input compresses to just the empty frame, which must stay.
   yield last.length > size && EMPTY_FRAME.equals(last.subarray(-size)) ? last.subarray(0, -size) : last
 }
 
