@@ -173,6 +173,10 @@ test(
       await dialog.typedName.fill(storageNode, SLOW)
       await dialog.confirm(`Remove ${storageNode}`)
       await screen.operations.expectDone(`Removing ${storageNode}`, SLOW.timeout)
+      // If the connection used the removed manager, it takes a few seconds to save another one.
+      await expect(page.getByRole('status').filter({ hasText: 'connected through' })).toBeHidden({
+        timeout: 60_000,
+      })
     })
 
     await test.step('redeploy', async () => {
