@@ -5,7 +5,8 @@ import { sampleState } from '../../../testing/state/samples.ts'
 import { getDrainStatus } from '../actions/watchDrain.ts'
 import { getRemovalStatus } from '../actions/watchRemoval.ts'
 import type { PollStatus } from '../actions/progressPoller.ts'
-import { retryRequest, runToEnd, watch } from '../actions/steps.ts'
+import { retryRequest } from '../actions/retryRequest.ts'
+import { runToEnd, watch } from '../actions/steps.ts'
 
 const MINUTE_MS = 60_000
 const signal = new AbortController().signal

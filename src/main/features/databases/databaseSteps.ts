@@ -3,8 +3,8 @@ import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
+import { retryRequest } from '../../core/actions/retryRequest.ts'
 import {
-  retryRequest,
   runSteps,
   watch,
   type StepsSummary,

@@ -10,14 +10,8 @@ import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { unverifiedSuffix } from '../../core/actions/siteCheckAfterDeploy.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import {
-  retryRequest,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-  runSteps,
-} from '../../core/actions/steps.ts'
+import { retryRequest } from '../../core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step, runSteps } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'

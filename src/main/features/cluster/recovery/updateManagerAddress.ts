@@ -8,8 +8,8 @@ import { consequence } from '../../../core/actions/previewText.ts'
 import { STALL_TIMEOUT_MS, stallError } from '../../../core/jobs/timeouts.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { watchRoleChange } from '../../../core/actions/watchRoleChange.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import {
-  retryRequest,
   watch,
   type StepsSummary,
   type StepProgress,

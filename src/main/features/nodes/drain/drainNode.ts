@@ -11,14 +11,8 @@ import { staleValueError } from '../../services/index.ts'
 import { getNodeReference } from '../nodeCommands.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { changeNode, hostnameOf } from '../nodeRequests.ts'
-import {
-  retryRequest,
-  runSteps,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-} from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { runInSlices } from '../../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainPlan, type ScaleUp } from './drainPlan.ts'

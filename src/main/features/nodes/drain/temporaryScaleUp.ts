@@ -6,13 +6,8 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { updateServiceSpec, staleValueError } from '../../services/index.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { readService, replicasOf } from '../../../core/state/read/rawService.ts'
-import {
-  retryRequest,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-} from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import type { ReplicaJournal } from '../../../core/actions/actionTools.ts'
 import type { ScaleUp } from './drainPlan.ts'
 import { watchServiceUpdates } from './watchServiceUpdates.ts'

@@ -3,7 +3,8 @@
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import { retryRequest, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 
 /**

@@ -10,14 +10,8 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
-import {
-  retryRequest,
-  runSteps,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-} from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { rebalanceCommands, getSkipReason, type RebalanceAction } from './rebalancePreview.ts'
 import { readRebalanceContext } from './rebalanceContext.ts'
 

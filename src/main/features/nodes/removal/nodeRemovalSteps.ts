@@ -11,13 +11,8 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { changeNode } from '../nodeRequests.ts'
-import {
-  retryRequest,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-} from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { changeRoleWithRetry } from '../roles/changeRole.ts'
 import type { NodeOperationStatus } from '../drain/drainNode.ts'
 import { isDifferentNode } from '../reachability.ts'

@@ -14,8 +14,8 @@ import {
 } from '../../../core/actions/watchServiceUpdate.ts'
 import { watchUnlessUnschedulable } from '../../../core/actions/watchUnlessUnschedulable.ts'
 import type { ProgressPoller, PollStatus } from '../../../core/actions/progressPoller.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import {
-  retryRequest,
   runSteps,
   watch,
   type StepsSummary,

@@ -20,7 +20,8 @@ import {
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import { retryRequest, runSteps, type Step } from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import { deployInTurn, type AcceptedDeploy } from '../deploy/deployInTurn.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>

@@ -12,13 +12,8 @@ import { removeVolume as removeDockerVolume } from '../../../core/docker/api/vol
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
-import {
-  retryRequest,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-} from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { assertNotMounted, isScratch, listVolumeContainers } from '../../storage/index.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
 import { removeObject } from '../deploy/applyObjects.ts'

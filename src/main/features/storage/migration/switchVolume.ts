@@ -7,13 +7,8 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
 import type { PollStatus } from '../../../core/actions/progressPoller.ts'
-import {
-  retryRequest,
-  watch,
-  type StepProgress,
-  type Outcome,
-  type Step,
-} from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
 import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'

@@ -1,7 +1,8 @@
 // Stops the services that are being moved, and assigns them to the source node or the target node.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
-import { retryRequest, runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import { runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
 import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listContainers } from '../../../core/docker/api/containers.ts'
