@@ -55,7 +55,7 @@ build() {
   mirror=$(debian_mirror)
   if [ "$(cat "$root/.complete" 2>/dev/null)" != "$packages" ]; then
     rm -rf --one-file-system "$root"
-    debootstrap --variant=minbase --include="$packages" \
+    unshare --mount debootstrap --variant=minbase --include="$packages" \
       bookworm "$root" "$mirror" >"$VM/debootstrap.log" 2>&1 || fail "debootstrap failed; its last lines: $(tail -n 3 "$VM/debootstrap.log")"
     echo "$packages" >"$root/.complete"
   fi
