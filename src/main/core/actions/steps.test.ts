@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { Engine } from '../docker/engine.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
 import type { StepStatus } from './acceptedAction.ts'
 import { runSteps, type Step } from './steps.ts'
@@ -9,8 +8,7 @@ beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
 const MINUTE_MS = 60_000
-// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the engine is never called
-const tools = { engine: async () => ({}) as Engine, state: () => emptyClusterState({ state: 'idle' }) }
+const tools = { engine: vi.fn(), state: () => emptyClusterState({ state: 'idle' }) }
 
 describe('steps with dependencies', () => {
   const summary = { done: () => 'All done', describeState: () => 'Half done' }
