@@ -1,4 +1,4 @@
-// Retries a step's Docker request during an outage, and reports the wait as the step's progress.
+// Retries a Docker request while the cluster is unreachable. The action's step shows “Waiting for the cluster”.
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -36,11 +36,12 @@ async function* withoutEmptyLastFrame(data: Bytes): Bytes {
       if (last.length > 0) yield last
       last = chunk
     } else {
-      // A short chunk may be all or part of the empty frame, so keep it with the bytes before it.
+      // The empty frame may be split across chunks. Join a short chunk to the previous one, so that the check
+      // after the loop sees the whole frame.
       last = Buffer.concat([last, chunk])
     }
   }
-  // Empty input compresses to just the empty frame, which must stay.
+  // If the empty frame is the whole file, keep it, because zero bytes are not valid zstd.
   yield last.length > size && EMPTY_FRAME.equals(last.subarray(-size)) ? last.subarray(0, -size) : last
 }
 
