@@ -1,4 +1,5 @@
 // Reads the builds of a translated Compose project, with their variables expanded.
+import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { PROJECT_KEY } from '../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
@@ -13,6 +14,8 @@ export interface ResolvedBuild {
   readonly inline?: string
   readonly target?: string
   readonly args: Record<string, string>
+  /** The values of the secret variables that the arguments contain. */
+  readonly hidden?: readonly string[]
 }
 
 /** Returns the builds by service. */
@@ -29,12 +32,17 @@ export function readBuilds({ trees, variables }: LoadedFiles): Map<string, Resol
       const value = written ?? variables.lookup(name)
       return value === undefined ? [] : [[name, value] as const]
     })
+    const hidden = [...variables.referenced].flatMap((name) => {
+      const value = variables.lookup(name)
+      return value && mayBeSecret(name, value) && args.some(([, arg]) => arg.includes(value)) ? value : []
+    })
     const resolved: ResolvedBuild = {
       context: read('context') ?? '.',
       dockerfile: read('dockerfile') ?? 'Dockerfile',
       ...optionalField('inline', read('inline')),
       ...optionalField('target', read('target')),
       args: Object.fromEntries(args),
+      ...(hidden.length > 0 && { hidden }),
     }
     return [key, resolved] as const
   })

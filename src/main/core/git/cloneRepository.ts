@@ -94,7 +94,7 @@ export async function withClone<T>(
     const inClone: Git = (args, options) => runGit(['-C', clone, ...args], { ...run, ...options })
     const submodules =
       location.withSubmodulesAndLfs === true ? await fetchSubmodulesAndLfs(root, inputUrl, inClone) : []
-    const merged = mergeGitIndexes([await readGitIndex(root, inClone), ...submodules])
+    const merged = { ...mergeGitIndexes([await readGitIndex(root, inClone), ...submodules]), cloneRoot: root }
     const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
     const target = await resolveLinks(resolve(root, location.path), index)
     if (target === null || !isInsideFolder(root, target))

@@ -3,10 +3,11 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { contextFromFolder } from '../../features/images/buildContext.ts'
 import { withClone } from './cloneRepository.ts'
+import { readLinkedText } from './gitIndex.ts'
 import { validateGitAddress, parseRepositoryUrl } from './gitAddress.ts'
 import { readStackFolder } from '../../features/stacks/files/readStackFolder.ts'
 
@@ -92,4 +93,13 @@ test('a path with a drive letter counts as a local repository only on Windows', 
   expect(validateGitAddress('"C:\\src\\my site"', 'win32')).toBe('C:\\src\\my site')
   expect(() => validateGitAddress('C:\\src\\site', 'linux')).toThrow('not an address')
   expect(parseRepositoryUrl('C:\\src\\site').origin).toBeNull()
+})
+
+test('a link that was checked out as text is not followed out of the clone', async () => {
+  await withClone({ url, ref: '', path: '' }, { env }, signal, async (_path, root, _git, index) => {
+    const link = join(root, '.dockerignore')
+    const read = (target: string) => readLinkedText(link, { ...index, textLinks: new Map([[link, target]]) })
+    expect(await read('conf/prod.conf')).toBe('port 80\n')
+    expect(await read(relative(root, env.GIT_CONFIG_SYSTEM))).toBeNull()
+  })
 })

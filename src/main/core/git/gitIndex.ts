@@ -4,6 +4,7 @@ import { lstat, readFile, realpath } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
 import { isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
 import { isInsideFolder } from '../platform/paths.ts'
+import { readTextFile } from '../platform/textFiles.ts'
 
 /** All keys are absolute local paths. */
 export interface GitIndex {
@@ -11,6 +12,8 @@ export interface GitIndex {
   readonly executables: ReadonlySet<string> | null
   /** The targets of symbolic links that were checked out as text files. */
   readonly textLinks: ReadonlyMap<string, string>
+  /** Set for a temporary clone, outside of which a commit must not read anything. */
+  readonly cloneRoot?: string
 }
 
 /** The empty index, used for folders that are not Git checkouts. */
@@ -52,4 +55,10 @@ export async function resolveLinks(path: string, { textLinks }: GitIndex): Promi
     current = join(dirname(link), target, relative(link, current))
   }
   return null
+}
+
+/** Follows links. Returns null if the file is missing, unreadable or outside the clone. */
+export async function readLinkedText(path: string, index: GitIndex): Promise<string | null> {
+  const file = await resolveLinks(path, index)
+  return file !== null && isInsideFolder(index.cloneRoot ?? file, file) ? readTextFile(file) : null
 }

@@ -82,10 +82,17 @@ describe('.dockerignore', () => {
     ['*\n!src', ['a', 'b/c'], ['src', 'src/x']],
     ['src\n!src/keep\nsrc/keep/not', ['src/a', 'src/keep/not'], ['src/keep', 'src/keep/b']],
     ['.git\r\n*.log\r\n', ['.git/config', 'a.log'], ['x/a.log']],
+    ['c++\napp/(admin)\n[+]a\n[[]id]', ['c++', 'app/(admin)/x', '+a', '[id]'], ['c', 'app/admin']],
   ])('%j excludes %j and keeps %j', (text, excluded, kept) => {
     const isIgnored = readDockerignore(text)
     expect(excluded.filter((path) => !isIgnored(path))).toEqual([])
     expect(kept.filter((path) => isIgnored(path))).toEqual([])
+  })
+
+  it('names the line of an invalid pattern, without quoting it', () => {
+    expect(() => readDockerignore('# [\n\nprivate[')).toThrow(
+      /^Line 3 of the \.dockerignore file is not a valid pattern\.$/,
+    )
   })
 })
 

@@ -10,8 +10,8 @@ import type { StackFile } from '../../../shared/model/swarm/stack.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
-import { decodeTextFile, readTextFile } from '../../core/platform/textFiles.ts'
-import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../core/git/gitIndex.ts'
+import { decodeTextFile } from '../../core/platform/textFiles.ts'
+import { NO_GIT_INDEX, readLinkedText, type GitIndex } from '../../core/git/gitIndex.ts'
 import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 
 /** File contents are read lazily, when they are sent. */
@@ -60,9 +60,8 @@ export async function contextFromFolder(
   const dockerfilePaths =
     dockerfile === undefined ? [] : [normalizePath(dockerfile), ignoreFileOf(normalizePath(dockerfile))]
   const included = [...dockerfilePaths, ...(options.alwaysInclude ?? [])]
-  const textOf = (path: string): Promise<string | null> =>
-    resolveLinks(join(folder, path), index).then((file) => (file === null ? null : readTextFile(file)))
-  const ignoreText = (await ignoreTextFor(dockerfile, textOf)) ?? ''
+  const ignoreText =
+    (await ignoreTextFor(dockerfile, (path) => readLinkedText(join(folder, path), index))) ?? ''
   const ignores = createIgnoreFilter(ignoreText)
   const isIncluded = (path: string): boolean =>
     included.some(
@@ -239,8 +238,28 @@ const tooLargeError = (what: string): AppError =>
     field: 'origin',
   })
 
-/** Returns a function that checks whether a path is ignored, either directly or through a parent folder. */
-export function readDockerignore(text: string): (path: string) => boolean {
-  const rules = dockerignore({ ignorecase: false }).add(text.replace(/^\uFEFF/, ''))
+/**
+ * Returns a function that checks whether a path is ignored, either directly or through a parent folder.
+ * Throws AppError `input.invalid` for an invalid pattern.
+ */
+export function readDockerignore(
+  text: string,
+  subject = 'the .dockerignore file',
+): (path: string) => boolean {
+  const rules = dockerignore({ ignorecase: false })
+  const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/)
+  for (const [index, line] of lines.entries()) {
+    // Docker matches these characters literally, but the library would read them as a regular expression.
+    const pattern = line.replaceAll(/(\[[^\]]*\]|\\.)|[+(){}|]/g, (all, kept?: string) => kept ?? `[${all}]`)
+    try {
+      dockerignore().add(pattern).ignores('file')
+    } catch {
+      // The line is not quoted, because a link can lead to a file with credentials, such as `.git/config`.
+      throw new AppError('input.invalid', `Line ${index + 1} of ${subject} is not a valid pattern.`, {
+        hint: 'Check its square brackets. To match a “[”, write “[[]”.',
+      })
+    }
+    rules.add(pattern)
+  }
   return (path) => rules.ignores(path)
 }

@@ -3,6 +3,7 @@
 // - Field 1, steps: 1 = digest, 3 = name, 4 = cached, 6 = completed, 7 = error
 // - Field 3, output: 1 = digest, 4 = text
 // - Field 4, warnings: 3 = text
+import { StringDecoder } from 'node:string_decoder'
 import protobuf from 'protobufjs/minimal.js'
 import { createLineSplitter } from '../../core/actions/streamOutput.ts'
 
@@ -10,6 +11,8 @@ interface Step {
   readonly number: number
   readonly name: string
   readonly output: ReturnType<typeof createLineSplitter>
+  /** A chunk of output can end inside a character. */
+  readonly decoder: StringDecoder
   /** The last few lines of output. */
   readonly last: string[]
   /** The first line that looks like an error. Later errors are usually consequences of it. */
@@ -24,6 +27,7 @@ const TAIL_LINES = 5
 
 export class BuildProgress {
   readonly #log: (line: string) => void
+  readonly #mask: (text: string) => string
   readonly #steps = new Map<string, Step>()
   readonly #logged = new Set<string>()
   /** The first failed step, such as `[2/4] RUN npm ci`, with the end of its output. */
@@ -33,15 +37,24 @@ export class BuildProgress {
     readonly first: string | null
   } | null = null
 
-  constructor(log: (line: string) => void) {
+  constructor(log: (line: string) => void, mask: (text: string) => string) {
     this.#log = log
+    this.#mask = mask
   }
 
   read(message: Uint8Array): void {
     const { 1: steps = [], 3: outputs = [], 4: warnings = [] } = decodeFields(message)
-    for (const each of steps) {
+    const updates = steps.map((each) => {
       const { 1: digest, 3: name, 4: cached, 6: completed, 7: error } = decodeFields(bytesOf(each))
-      const step = this.#step(textOf(digest), textOf(name))
+      return { step: this.#step(textOf(digest), this.#mask(textOf(name))), cached, completed, error }
+    })
+    // The output comes first, because ending a step would cut its last line, and a secret in it, in two.
+    for (const each of outputs) {
+      const { 1: digest, 4: text } = decodeFields(bytesOf(each))
+      const { output, decoder } = this.#step(textOf(digest), '')
+      output.write(decoder.write(bytesOf(text?.[0])))
+    }
+    for (const { step, cached, completed, error } of updates) {
       const state = error ? `ERROR: ${textOf(error)}` : cached?.[0] === 1 ? 'CACHED' : completed ? 'DONE' : ''
       if (state !== '') step.output.end()
       if (error)
@@ -54,10 +67,6 @@ export class BuildProgress {
         }
       if (state !== '') this.#logOnce(`#${step.number} ${state}`)
     }
-    for (const each of outputs) {
-      const { 1: digest, 4: text } = decodeFields(bytesOf(each))
-      this.#step(textOf(digest), '').output.write(textOf(text))
-    }
     for (const each of warnings) this.#logOnce(`Warning: ${textOf(decodeFields(bytesOf(each))[3])}`)
   }
 
@@ -66,13 +75,14 @@ export class BuildProgress {
     if (existing) return existing
     const number = this.#steps.size + 1
     const lastLines: string[] = []
-    const output = createLineSplitter((line) => {
+    const output = createLineSplitter((printed) => {
+      const line = this.#mask(printed)
       if (line.trim() !== '') lastLines.push(line)
       if (lastLines.length > TAIL_LINES) lastLines.shift()
       if (failurePattern.test(line) && !harmlessPattern.test(line)) step.first ??= line.trim()
       this.#log(`#${number} ${line}`)
     })
-    const step: Step = { number, name, output, last: lastLines, first: null }
+    const step: Step = { number, name, output, decoder: new StringDecoder(), last: lastLines, first: null }
     this.#steps.set(digest, step)
     this.#log(`#${number} ${name}`)
     return step
@@ -81,7 +91,7 @@ export class BuildProgress {
   #logOnce(line: string): void {
     if (this.#logged.has(line)) return
     this.#logged.add(line)
-    this.#log(line)
+    this.#log(this.#mask(line))
   }
 }
 

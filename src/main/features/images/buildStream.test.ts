@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { afterEach, describe, expect, it } from 'vitest'
 import { contextFromFiles } from './buildContext.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
@@ -93,7 +94,7 @@ describe('a build', () => {
       context,
       dockerfile: 'Dockerfile',
       target: '',
-      args: {},
+      args: { NPM_TOKEN: 'abc123' },
       image: 'a:1',
       logins: new Map(),
     }
@@ -111,6 +112,17 @@ describe('a build', () => {
     expect(await build({}, pull)).toBe('sha256:abc')
     expect(done).toEqual(['pulled', 'built with session null'])
     await expect(build({ token: 'x' }, pull)).rejects.toThrow('cannot receive build secrets')
+  })
+
+  it.each([
+    [200, { error: 'invalid stage abc123' }],
+    [400, { message: 'invalid stage abc123' }],
+    [500, { message: 'invalid stage abc123' }],
+  ])('masks a secret argument in an error with status %i', async (status, body) => {
+    fake = await fakeEngine(({ path }) => (path === '/build' ? { status, body } : undefined))
+    const error = inspect(await build().catch((each: unknown) => each), { depth: null })
+    expect(error).toContain('invalid stage ••••••')
+    expect(error).not.toContain('abc123')
   })
 
   it.each([

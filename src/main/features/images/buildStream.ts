@@ -11,6 +11,7 @@ import { getStreamError } from '../../core/docker/streamError.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { startBuild, startPush } from '../../core/docker/api/builds.ts'
+import { createBuildMask, type BuildValues } from './buildMask.ts'
 import type { BuildProgress } from './buildProgress.ts'
 import type { BuildSession } from './buildSession.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
@@ -25,17 +26,15 @@ const streamMessage = z.looseObject({
     .nullish(),
 })
 
-export interface BuildOptions {
+export interface BuildOptions extends BuildValues {
   readonly context: BuildContext
   readonly dockerfile: string
   readonly target: string | undefined
-  readonly args: Readonly<Record<string, string>>
   readonly image: string
   /** If true, the build pulls its base images even if the node has them. */
   readonly pull?: boolean
   /** Credentials by registry host. Docker Hub's key is `docker.io`. */
   readonly logins: ReadonlyMap<string, { readonly username: string; readonly password: string }>
-  readonly secrets: Readonly<Record<string, string>>
   /** The build node's name, for messages. */
   readonly node: string
   /** Pulls the base images in advance. Used if credentials cannot be passed through a BuildKit session. */
@@ -57,7 +56,8 @@ export async function runBuild(
   // Imported on first use, so that loading gRPC and protobuf does not slow down startup.
   const { BuildProgress } = await import('./buildProgress.ts')
   const { openBuildSession } = await import('./buildSession.ts')
-  const progress = new BuildProgress(log)
+  const mask = createBuildMask(build)
+  const progress = new BuildProgress(log, mask)
   const tar = Readable.from(createTarStream(context.entries), { objectMode: false })
   let session: BuildSession | null = null
   let id = ''
@@ -96,13 +96,16 @@ export async function runBuild(
       const { aux, stream } = streamMessage.parse(each)
       if (typeof aux === 'string') progress.read(Buffer.from(aux, 'base64'))
       else if (aux?.ID) id = aux.ID
-      if (stream) log(stream)
+      if (stream) log(mask(stream))
       const failure = getStreamError(each)
-      if (failure !== null) throw buildError(failure, progress.failed, node)
+      if (failure !== null) throw buildError(mask(failure), progress.failed, node)
     }
   } catch (error) {
     if (signal.aborted) throw new AppError('cancelled', 'The build was stopped.', { cause: error })
     if (error instanceof AppError) throw error
+    // The log also gets an error's cause, so the original error must not hold a secret either.
+    if (error instanceof Error)
+      for (const key of ['stack', 'message'] as const) Reflect.set(error, key, mask(error[key] ?? ''))
     const appError = toSwarmError(error, `the build of ${image}`)
     // If the Dockerfile is invalid, Docker rejects the request before any step runs. Report that as a build
     // error.

@@ -1,7 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, expect, it, onTestFinished } from 'vitest'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
 import { inspectSource, prepareBuildContext } from './inspectSource.ts'
 
 const folders: string[] = []
@@ -62,3 +63,19 @@ it(
     expect((await inspect(url, 'apps/old')).context.appPath).toBeUndefined()
   },
 )
+
+it('follows a linked ignore file or workspace list only inside the clone', { tags: 'posix' }, async () => {
+  const outside = folderWith({ ignore: '*.txt', 'package.json': '{"workspaces":["site"]}' })
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const inspectWith = async (name: string, link: string) => {
+    const site = { 'site/package.json': '{}', 'site/index.js': '', 'site/a.txt': '' }
+    repository.commit('Link', { ...site, ignore: '*.txt', [name]: { link } })
+    const { context } = await inspect(repository.url, 'site')
+    return context.entries.map(({ path }) => path)
+  }
+  expect(await inspectWith('package.json', join(outside, 'package.json'))).toContain('a.txt')
+  expect(await inspectWith('site/.dockerignore', join(outside, 'ignore'))).toContain('a.txt')
+  expect(await inspectWith('site/Dockerfile.dockerignore', join(outside, 'ignore'))).toContain('a.txt')
+  expect(await inspectWith('site/Dockerfile.dockerignore', '../ignore')).not.toContain('a.txt')
+})

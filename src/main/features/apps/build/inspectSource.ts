@@ -14,8 +14,8 @@ import {
 } from '../../images/index.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
-import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
+import { readLinkedText, type GitIndex } from '../../../core/git/gitIndex.ts'
 import { getHeadCommit } from '../../../core/git/queryGit.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { parseComposeRoot } from '../../stacks/index.ts'
@@ -47,7 +47,7 @@ export const inspectSource = (
     const commit = await getHeadCommit(root, git, signal)
     const appContext = await read(folder, envExampleFiles)
     const plan = await detectAppInContext(appContext, overrides)
-    const workspaceRoot = plan.type === 'nodejs' ? await findWorkspaceRoot(folder, root) : null
+    const workspaceRoot = plan.type === 'nodejs' ? await findWorkspaceRoot(folder, root, index) : null
     if (workspaceRoot === null) return { plan, context: appContext, ...commit }
     const appPath = `${relativePosixPath(workspaceRoot, folder)}/`
     const context = {
@@ -97,8 +97,8 @@ export async function prepareBuildContext(context: BuildContext, dockerfile: str
  * Searches the parent folders, up to `root`, for a Node.js workspace that includes the app. Returns the
  * workspace folder, or null.
  */
-async function findWorkspaceRoot(folder: string, root: string): Promise<string | null> {
-  const textOf = async (path: string): Promise<string> => (await readTextFile(path)) ?? ''
+async function findWorkspaceRoot(folder: string, root: string, index: GitIndex): Promise<string | null> {
+  const textOf = async (path: string): Promise<string> => (await readLinkedText(path, index)) ?? ''
   for (let workspaceRoot = folder; workspaceRoot !== root;) {
     workspaceRoot = dirname(workspaceRoot)
     const pnpm = parseComposeRoot(await textOf(join(workspaceRoot, 'pnpm-workspace.yaml')))['packages']
@@ -107,7 +107,8 @@ async function findWorkspaceRoot(folder: string, root: string): Promise<string |
     const patterns = pnpm ?? (isRecord(workspaces) ? workspaces['packages'] : workspaces)
     // Reuse the .dockerignore matcher, because workspace patterns have the same syntax.
     const texts = Array.isArray(patterns) ? patterns.filter((each) => typeof each === 'string') : []
-    if (readDockerignore(texts.join('\n'))(relativePosixPath(workspaceRoot, folder))) return workspaceRoot
+    const isMember = readDockerignore(texts.join('\n'), 'the list of workspaces')
+    if (isMember(relativePosixPath(workspaceRoot, folder))) return workspaceRoot
   }
   return null
 }

@@ -93,11 +93,12 @@ async function buildImage(
   const uniqueTag = `${image}-${randomUUID().slice(0, 8)}`
   await withContexts(origin, signal, async (read) => {
     const input = await read(settings)
-    const { target, args } = settings
+    const { target, args, hidden } = settings
     const options = {
       ...input,
       target,
       args,
+      hidden,
       image: uniqueTag,
       secrets: {},
       node: node.hostname,

@@ -141,3 +141,9 @@ test(
       await expect(nameCommit(build)).rejects.toThrow('is outside the repository')
   },
 )
+
+test('a secret variable stays hidden in an argument with another name', async () => {
+  const project = upload({ ...files, ...withBuild('{ context: web, args: ["NPM=x-${TOKEN}-${MODE}"] }') })
+  const { builds } = await name({ ...project, env: { TOKEN: 'abc123', MODE: 'production' } })
+  expect(builds[0]?.settings.hidden).toEqual(['abc123'])
+})
