@@ -29,21 +29,17 @@ export const isServer = ({ ports, labels, hasContainerRouters, database }: ExitR
     Boolean(database?.mount) ||
     (labels['traefik.enable'] !== 'false' && Object.keys(labels).some((key) => ROUTE_LABEL.test(key))))
 
-/** A health check also marks a server, although workers and migrations can have one too. */
-export const hasHealthCheck = (service: ExitRules): boolean =>
-  service.healthCheckMs > 0 && !hasJobLabel(service)
-
 export const getRestartDelayMs = (service: ExitRules): number =>
   service.restartDelayMs ?? DEFAULT_RESTART_DELAY_MS
 
 export const hasLongRestartDelay = (service: ExitRules): boolean => getRestartDelayMs(service) > MIN_CYCLE_MS
 
 export const isTimer = (service: ExitRules): boolean =>
-  service.restart === 'any' &&
-  hasLongRestartDelay(service) &&
-  !isJob(service) &&
-  !isServer(service) &&
-  !hasHealthCheck(service)
+  service.restart === 'any' && hasLongRestartDelay(service) && !isJob(service) && !isServer(service)
+
+/** Except in a timer, a health check also marks a server, although workers and migrations can have one too. */
+export const hasHealthCheck = (service: ExitRules): boolean =>
+  service.healthCheckMs > 0 && !hasJobLabel(service) && !isTimer(service)
 
 /** How long an exited task ran. Swarm creates a task before its restart delay, and does not record its start. */
 export function getRunMs(service: ExitRules, { createdAt, startedAt, since }: Task): number {
@@ -57,8 +53,7 @@ export function isUnexpectedExit(service: ExitRules, task: Task): boolean {
   if (task.phase !== 'complete') return task.phase === 'failed'
   if (isJob(service) || isTimer(service)) return false
   const runMs = getRunMs(service, task)
-  if (service.restart === 'any')
-    return runMs <= MIN_CYCLE_MS || isServer(service) || hasLongRestartDelay(service)
+  if (service.restart === 'any') return runMs <= MIN_CYCLE_MS || isServer(service)
   // A migration that shares its app's health check never passes it. If the task was not seen running, only its
   // age shows that it did pass.
   const wasHealthy =

@@ -201,11 +201,7 @@ const stacks = {
       search: service(SERVE, onMain, checked('search', '240s')),
       index: service(SERVE, onMain, checked('index', '60s')),
       backend: service(SERVE, { ...onMain, ...untilSuccess }, checked('backend')),
-      mailer: service(
-        `[ -e /faults/quit ] && exit; ${SERVE}`,
-        { ...onMain, ...every('60s') },
-        checked('mailer'),
-      ),
+      mailer: service('sleep 8', { ...onMain, ...every('60s') }, checked('mailer')),
       // It shares the health check of a server, and never passes it.
       migrate: service('sleep 35', { ...onMain, ...untilSuccess }, { healthcheck: { test: 'exit 1' } }),
       gateway: service(SERVE, { mode: 'global', ...place('node.labels.gateway==true') }, hostPort(8084)),

@@ -42,16 +42,18 @@ function createScenario(seed: number) {
   const random = seededRandom(seed)
   const pick = <const T>(first: T, ...others: T[]): T => others[random.between(0, others.length)] ?? first
   const startPeriod = pick(null, 0, 60, 240, 600)
+  const delay = pick(0, 5, 5, 30, 60, 600)
   const spec: ModelSpec = {
     isGlobal: pick(true, false),
     replicas: pick(1, 1, 2, 3),
     restart: pick('any', 'any', 'on-failure', 'none'),
-    delay: pick(0, 5, 5, 30, 60, 600),
+    delay,
     maxAttempts: pick(0, 0, 1, 3),
     startPeriod,
     stopGrace: pick(10, 120),
     isStartFirst: pick(true, false),
-    hasPort: startPeriod === null || pick(true, false),
+    // With a long delay, only a port tells a server from a timer.
+    hasPort: startPeriod === null || delay > 30 || pick(true, false),
     isCron: false,
     historyLimit: pick(1, 2, 5, 5),
   }
@@ -79,7 +81,10 @@ function createScenario(seed: number) {
     change: update,
     repeatEvery: 100,
   } as const
-  const timer = { spec: { ...script, restart: 'any', delay: pick(5, 60, 600) }, before: run } as const
+  const timer = {
+    spec: { ...script, startPeriod, restart: 'any', delay: pick(5, 60, 600) },
+    before: run,
+  } as const
   const started = { spec: { isGlobal: false }, isStoppedBefore: true, change: start }
   const stories: Array<[string, Story]> = [
     ['a crash', { change: crash, after: broken, alertWithin: PROMISED }],

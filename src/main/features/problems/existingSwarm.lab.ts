@@ -237,7 +237,6 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
       office_editor: () => update(`--no-resolve-image --image ${stalledImage} office_editor`),
       // Only a health check shows that these are servers.
       office_backend: () => exitWithZero('office_backend'),
-      office_mailer: () => addFault('quit').then(() => exitWithZero('office_mailer')),
       office_gateway: () => swarm.docker('node update --label-rm gateway node1'),
       failed_job: () => createFailingJob('--name failed_job --restart-condition none'),
       retrying_job: () => createFailingJob('--name retrying_job --restart-condition on-failure'),

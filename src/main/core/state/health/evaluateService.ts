@@ -4,7 +4,7 @@ import { eligibleNodes, meetsConstraints } from '../../../../shared/swarm/constr
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isJob, isRunOnce, runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
-import { hasHealthCheck, isServer } from '../../../../shared/services/taskExits.ts'
+import { hasHealthCheck, isServer, isTimer } from '../../../../shared/services/taskExits.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
 import { continueHistory, findLeftData } from './dataHistory.ts'
@@ -54,7 +54,7 @@ export function evaluateService(
   const { restarts, atLeast } = countRestarts(slots)
   const abandoned = findAbandonedTasks(counted, tasks).length
   const downtime =
-    counted.running === 0 && counted.desired > 0 && !runsToCompletion(service)
+    counted.running === 0 && counted.desired > 0 && !runsToCompletion(service) && !isTimer(service)
       ? measureDowntime(
           service,
           wanted.filter((each) => !isIdle(each)),

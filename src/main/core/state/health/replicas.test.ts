@@ -148,6 +148,26 @@ describe('a timer', () => {
     expect(evaluate(waiting, [task('running', 2, DAY + 3), run], DAY + 4)).not.toHaveProperty('nextRunAt')
   })
 
+  it('stays a timer if it has a health check', () => {
+    const checked = { ...timer, healthCheckMs: 900_000 }
+    expect(evaluate(checked, [held(8), task('complete', 0, 8)], 600)).toMatchObject({
+      health: 'running',
+      desired: 0,
+      restarts: 0,
+    })
+  })
+
+  it('may run for minutes before its first health check', () => {
+    const checked = { ...timer, healthCheckMs: 900_000 }
+    expect(rate(checked, [task('starting', 2, DAY + 3), run], DAY + 240)).toBeNull()
+  })
+
+  it('needs no eligible node if it is global and has a health check', () => {
+    const global = { mode: { kind: 'global' as const }, constraints: ['node.labels.edge==true'] }
+    const tasks = [task('shutdown', -DAY, 0, { slot: null })]
+    expect(rate({ ...timer, ...global, healthCheckMs: 120_000 }, tasks, 5)).toBeNull()
+  })
+
   it('is quiet when its next run starts, unless that run never does', () => {
     const tasks = [task('ready', 2), run]
     expect([5, 60].map((at) => rate(timer, tasks, DAY + at))).toEqual([null, 'critical'])
@@ -160,7 +180,6 @@ describe('a timer', () => {
     ['its next task was rejected', {}, [held(2, { state: 'rejected', error: 'No such image' }), run]],
     ['no node accepts its next task', {}, [held(2, { state: 'pending', error: 'no suitable node' }), run]],
     ['it has a port', { ...withPort, healthCheckMs: 600_000 }, [held(2), run]],
-    ['it has a health check', { healthCheckMs: 120_000 }, [held(2), run]],
     ['it has a route', withRoute, [held(2), run]],
   ])('is a problem if %s', (_, fields, tasks) => {
     expect(rate({ ...timer, ...fields }, tasks, 120)).toBe('critical')
