@@ -63,17 +63,19 @@ const NEWEST_LABELS = {
   minor: 'the newest minor version',
 } as const
 
+/**
+ * True sends the saved registry credentials, like `--with-registry-auth`, and false sends none. If it is not set,
+ * a new image gets them if its registry has just accepted them.
+ */
+const withRegistryAuth = z.boolean().optional()
+
 export const changeImage = describeAction(
   z.object({
     kind: z.literal('service.image'),
     service: reference,
     image: imageReference,
     from: z.string().optional(),
-    /**
-     * If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its
-     * current credentials.
-     */
-    withRegistryAuth: z.boolean().default(false),
+    withRegistryAuth,
     stackFile,
     /**
      * Updates the service's current image instead of using `image`:
@@ -113,8 +115,8 @@ export const changeImage = describeAction(
             `Updating ${service} to ${NEWEST_LABELS[newest]}`,
             `update to ${NEWEST_LABELS[newest]}`,
           ),
-    commands: ({ service, image, withRegistryAuth }) => {
-      const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
+    commands: ({ service, image, ...options }) => {
+      const authFlags = options.withRegistryAuth ? ['--with-registry-auth'] : []
       return [shellLine(['docker', 'service', 'update', '--image', image, ...authFlags, service])]
     },
   },
@@ -150,11 +152,7 @@ export const editService = describeAction(
     changes: z.array(serviceChange).min(1, 'Change a setting first.').max(2000),
     /** The ID of a node. The service's json-file logs on that node are deleted before the update. */
     deleteLogsOn: reference.optional(),
-    /**
-     * If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its
-     * current credentials.
-     */
-    withRegistryAuth: z.boolean().default(false),
+    withRegistryAuth,
     stackFile,
     acceptDataLoss,
     acceptOutage,
@@ -178,8 +176,8 @@ export const editService = describeAction(
         `change ${summary}${deleteLogsOn === undefined ? '' : ' and delete logs'}`,
       )
     },
-    commands: ({ service, changes, withRegistryAuth }) => {
-      const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
+    commands: ({ service, changes, ...options }) => {
+      const authFlags = options.withRegistryAuth ? ['--with-registry-auth'] : []
       const flags = changes.flatMap(settingFlags)
       return [
         shellLine(['docker', 'service', 'update', ...flags, ...authFlags, service]),

@@ -101,7 +101,9 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     if (resources !== null) assertNotStopped(resources, await tools.clusterState(context.signal))
     const pins = journal(connectionId)
     const results: PreflightResult[] = []
-    const writes = new ServiceWrites(pins, tools, async (proposal, each) => {
+    const keepsCredentials = 'withRegistryAuth' in action && action.withRegistryAuth === false
+    const credentialTools = keepsCredentials ? { ...tools, logins: async () => null } : tools
+    const writes = new ServiceWrites(pins, credentialTools, async (proposal, each) => {
       const result = await runPreflight(proposal, await contextOf({ ...each, tools }))
       assertAccepted(result.problems, consent)
       results.push(result)

@@ -1,6 +1,12 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import { getPath } from '../../../shared/util/json.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { actionRegistry } from '../../../testing/actions/runAction.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
 import { stub } from '../../../testing/stub.ts'
+import { createActionGuard } from './actionGuard.ts'
 import { UpdateCredentials } from './updateCredentials.ts'
 
 const defaults = {
@@ -40,4 +46,39 @@ it.for<[string, Partial<typeof defaults>, string?]>([
     signal,
   )
   expect(sent.registryAuth).toBe(expected)
+})
+
+describe.for<ActionInput>([
+  { kind: 'service.image', service: 'web', image: 'app:2' },
+  { kind: 'service.edit', service: 'web', changes: [{ field: 'image', to: 'app:2' }] },
+])('$kind', (input) => {
+  it.for([
+    [undefined, 'saved', undefined],
+    [true, 'saved', undefined],
+    [false, undefined, false],
+  ] as const)('with withRegistryAuth %s sends %s', async ([withRegistryAuth, sent, onUndo], { signal }) => {
+    const Spec = { Name: 'web', Mode: { Global: {} }, TaskTemplate: { ContainerSpec: { Image: 'app:1' } } }
+    const fake = await fakeEngine(({ path }) => {
+      if (path.startsWith('/distribution/'))
+        return { body: { Descriptor: { digest: `sha256:${'a'.repeat(64)}` }, Platforms: [] } }
+      return { body: path.startsWith('/services/') ? { ID: 'id', Version: { Index: 1 }, Spec } : [] }
+    })
+    onTestFinished(() => fake.close())
+    const tools = toolsWith({ logins: async () => 'saved', clusterState: async () => sampleState({}) })
+    const guard = createActionGuard({
+      actions: actionRegistry,
+      store: stub({ location: () => null }),
+      journal: () => stub({}),
+    })
+
+    const { undo } = await guard.run(action.parse({ ...input, withRegistryAuth }), {
+      engine: fake.engine,
+      tools,
+      signal,
+    })
+
+    expect(fake.requests.find(({ method }) => method === 'POST')).toMatchObject({ registryAuth: sent })
+    expect(undo?.kind).toBe(input.kind)
+    expect(getPath(undo, 'withRegistryAuth')).toBe(onUndo)
+  })
 })

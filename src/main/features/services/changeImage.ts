@@ -75,6 +75,25 @@ export function withImage(spec: RawSpec, { image, platforms }: ResolvedImage): R
 }
 
 /** Throws AppError `engine.conflict` if the current image no longer matches `action.from`. */
+function describeCredentials(
+  { image: reference, withRegistryAuth }: ImageAction,
+  { raw }: ServiceContext,
+): Consequence[] {
+  const { registry } = parseImage(reference)
+  const detail =
+    registryAuthSourceOf(raw, reference) === null
+      ? `Any credentials stored with the service are sent only to its current registry, ${parseImage(imageOf(raw.Spec)).registry}.`
+      : ''
+  if (withRegistryAuth === false)
+    return detail === ''
+      ? []
+      : [consequence('idle', `The nodes will pull from ${registry} without credentials.`, detail)]
+  const text = withRegistryAuth
+    ? 'This computer’s registry credentials will be sent to the swarm.'
+    : `If ${registry} accepts this computer’s credentials, the nodes will use them to pull a new image.`
+  return [consequence('idle', text, detail)]
+}
+
 export function imagePreview(action: ImageAction, context: ServiceContext): PreviewBody {
   const { name } = context.service
   const current = imageOf(context.raw.Spec)
@@ -92,15 +111,7 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
         `The service currently runs ${withoutDigest(current)}.`,
         'If a registry has the tag, it will be resolved to a digest, so every node will run the same image.',
       ),
-      consequence(
-        'idle',
-        action.withRegistryAuth
-          ? 'This computer’s registry credentials will be sent to the swarm.'
-          : `If ${parseImage(action.image).registry} accepts this computer’s credentials, the nodes will use them to pull a new image.`,
-        registryAuthSourceOf(context.raw, action.image) === null
-          ? `Any credentials stored with the service are sent only to its current registry, ${parseImage(current).registry}.`
-          : '',
-      ),
+      ...describeCredentials(action, context),
     ],
     confirm: `Update ${name}`,
     destructive: false,
@@ -301,17 +312,26 @@ async function withTargetImage(
   }
 }
 
-function createUndoAction(before: RawSpec, after: RawSpec, { stackFile }: ImageAction): ImageAction | null {
+function createUndoAction(before: RawSpec, after: RawSpec, action: ImageAction): ImageAction | null {
   const [previous, next] = [imageOf(before), imageOf(after)]
   if (previous === next || previous === '') return null
-  // Switching registries drops the service's credentials, so the undo must send them again.
-  const withRegistryAuth = parseImage(previous).registry !== parseImage(next).registry
   return {
     kind: 'service.image',
     service: before.Name,
     image: previous,
     from: next,
-    withRegistryAuth,
-    stackFile,
+    ...chooseUndoCredentials(before, after, action),
+    stackFile: action.stackFile,
   }
+}
+
+/** Switching registries drops the service's credentials, so the undo must send them again. */
+export function chooseUndoCredentials(
+  before: RawSpec,
+  after: RawSpec,
+  { withRegistryAuth }: Pick<ImageAction, 'withRegistryAuth'>,
+): Pick<ImageAction, 'withRegistryAuth'> {
+  const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
+  if (previous !== next) return { withRegistryAuth: true }
+  return withRegistryAuth === false ? { withRegistryAuth } : {}
 }

@@ -18,16 +18,15 @@ import {
 } from '../../../shared/services/serviceSettings.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/defineAction.ts'
-import { imageOf, rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
+import { rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { parseImage } from '../../core/docker/imageReference.ts'
 import { canonicalizeSpec, restartsTasks } from '../../core/compose/canonicalizeSpec.ts'
 import { deleteLogs } from './deleteLogs.ts'
 import { diffFields } from './fieldDiff.ts'
 import { MASKED_VALUE, serviceFields } from './serviceFields.ts'
 import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
-import { prepareImage } from './changeImage.ts'
+import { chooseUndoCredentials, prepareImage } from './changeImage.ts'
 import { countRestarts, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 import { scalePreview } from './scale.ts'
 import { liveTasks, formatTaskLocation, type ServiceContext } from './servicePreviewContext.ts'
@@ -89,7 +88,7 @@ const withPreviousValue = (change: ServiceChange, spec: RawSpec, names: SpecName
  * restored by an edit. In that case, this returns a rollback action instead.
  */
 function createUndoAction(
-  { changes, stackFile }: Pick<EditAction, 'changes' | 'stackFile'>,
+  { changes, stackFile, ...options }: EditAction,
   before: RawSpec,
   after: RawSpec,
   names: SpecNames,
@@ -102,9 +101,8 @@ function createUndoAction(
   const restoresAll =
     reversed.length === changes.length && isSameSpec(applyEdits(after, reversed, names), before)
   if (!restoresAll) return { kind: 'service.rollback', service }
-  const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
-  // If the edit changed the registry, the undo must resend the credentials for the original registry.
-  return { kind: 'service.edit', service, changes: reversed, withRegistryAuth: previous !== next, stackFile }
+  const credentials = chooseUndoCredentials(before, after, options)
+  return { kind: 'service.edit', service, changes: reversed, ...credentials, stackFile }
 }
 
 /**

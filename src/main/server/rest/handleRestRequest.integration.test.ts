@@ -124,7 +124,7 @@ describe('a valid request', () => {
       'PUT',
       '/services/web/image',
       { image: 'nginx:1.28' },
-      { kind: 'service.image', service: 'web', image: 'nginx:1.28', withRegistryAuth: false },
+      { kind: 'service.image', service: 'web', image: 'nginx:1.28' },
     ],
     [
       'PATCH',

@@ -100,7 +100,6 @@ export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
         service,
         image: find(service)?.image.replace(/@.*$/, '') ?? '',
         newest: 'build',
-        withRegistryAuth: false,
       }),
     },
     {

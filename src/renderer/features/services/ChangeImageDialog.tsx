@@ -120,7 +120,9 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
             label="Always send registry credentials"
             checked={withRegistryAuth}
             onChange={(event) =>
-              form.set({ choices: { ...choices, withRegistryAuth: event.currentTarget.checked } })
+              form.set({
+                choices: { ...choices, withRegistryAuth: event.currentTarget.checked || undefined },
+              })
             }
           />
         </>

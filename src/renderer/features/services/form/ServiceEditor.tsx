@@ -102,7 +102,8 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
     () => withConstraint(entered, storage.constraint, currentSpec, names),
     [entered, storage.constraint, currentSpec, names],
   )
-  const { withRegistryAuth } = form.values
+  // False would also withhold the credentials that a new image gets by default.
+  const withRegistryAuth = form.values.withRegistryAuth || undefined
   const [query, setQuery] = useState('')
   const isJson = useIsJsonView()
   const serviceUrl = address.service(connection.id, service.name)
