@@ -12,6 +12,8 @@ export const UNBUILT_IMAGE = 'swarmdeck.invalid/unbuilt'
 export const REGISTRY_CHOICE = 'registry'
 /** The ID of the choice that includes (`in`) or leaves out (`out`) the implicit override file. */
 export const OVERRIDE_CHOICE = 'override'
+/** Raise it if the same files get another translation, so that a merge does not take the old one for an edit. */
+export const TRANSLATOR_VERSION = 1
 
 /** A `build` section. Variables are not expanded, because their values may be secret. */
 const projectBuild = z.object({
@@ -22,6 +24,10 @@ const projectBuild = z.object({
   target: z.string().optional(),
   /** `NAME=value`, or `NAME` to pass the variable of that name. */
   args: z.array(z.string()).default([]),
+  /** Each names the `file` or the `environment` variable that has its value. */
+  secrets: z
+    .array(z.object({ id: z.string(), file: z.string().optional(), environment: z.string().optional() }))
+    .optional(),
 })
 export type ProjectBuild = z.infer<typeof projectBuild>
 
@@ -44,6 +50,8 @@ export type ProjectNote = z.infer<typeof projectNote>
 const projectRecord = z.object({
   /** `files` means that they were uploaded or pasted. */
   origin: z.enum(['folder', 'git', 'files', 'conversion']),
+  /** The `TRANSLATOR_VERSION` that wrote the record. Version 0.3 wrote none. */
+  translator: z.coerce.number().default(0),
   /** The Compose files that were read, including an override file that was left out. */
   files: z.array(z.string()).default([]),
   /** True if the translation is for a Docker Engine on the computer that has the folder. */
@@ -58,6 +66,8 @@ const projectRecord = z.object({
   /** The variables that Compose sets itself, if the files use them. */
   variables: z.record(z.string(), z.string()).default({}),
   notes: z.array(projectNote).default([]),
+  /** By service, the targets at which Compose would keep written files, but the stack does not. */
+  leftOut: z.record(z.string(), z.array(z.string())).default({}),
   /** By service. */
   builds: z.record(z.string(), projectBuild).default({}),
 })

@@ -194,6 +194,8 @@ function recordProject(top: RuleContext, variables: Record<string, string>): voi
   if (builds.length > 0) proposeRegistry(top)
   writeRecord(main, {
     origin: asProject.origin,
+    translator: 0,
+    leftOut: {},
     files: source.compose,
     local: asProject.isLocal,
     choices,

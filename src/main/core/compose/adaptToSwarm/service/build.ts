@@ -10,15 +10,7 @@ import {
   valueOf,
   type PlainValue,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'
-import {
-  definitionsOf,
-  dropEverywhere,
-  expandPath,
-  expandVariables,
-  imageOf,
-  type RuleContext,
-} from '../ruleContext.ts'
+import { definitionsOf, dropEverywhere, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 
 type BuildSection = Readonly<Record<string, PlainValue>>
 
@@ -70,30 +62,6 @@ export function recordBuild(context: RuleContext): void {
     args: listArguments(section['args']).filter((each) => typeof each === 'string'),
   }
   stack.builds.set(service ?? '', build)
-}
-
-/** Returns the service's build context relative to the project root, or undefined if it is not built. */
-export function buildContextOf(context: RuleContext): string | undefined {
-  const build = context.stack.builds.get(context.service ?? '')
-  return build && toProjectPath(context, expandPath(context, build.context))
-}
-
-/** Returns false only if the Dockerfile is known, and copies nothing from this path in the build context. */
-export function mayCopyIntoImage(context: RuleContext, path: string): boolean {
-  const build = context.stack.builds.get(context.service ?? '')
-  const dockerfile =
-    build &&
-    (build.inline ?? readReferencedFile(context, expandPath(context, `${build.context}/${build.dockerfile}`)))
-  if (!dockerfile || /--mount=(?!\S*type=(?:cache|secret|ssh|tmpfs))|onbuild/i.test(dockerfile)) return true
-  const instructions =
-    dockerfile.replaceAll(/\\[ \t]*\r?\n/g, ' ').match(/^[ \t]*(?:COPY|ADD)\s(?!.*--from=).*/gim) ?? []
-  return (
-    instructions
-      .flatMap((line) => line.match(/[^\s",[\]]+/g)?.slice(1, -1) ?? [])
-      // Only the text before a wildcard or variable is compared.
-      .map((source) => source.replaceAll(/^\.?\/|^\.$|\/\.?$|[*?$].*/g, ''))
-      .some((source) => path.startsWith(source) || source.startsWith(path))
-  )
 }
 
 export function adaptBuild(context: RuleContext): void {

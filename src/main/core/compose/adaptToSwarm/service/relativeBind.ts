@@ -22,7 +22,7 @@ import {
   plainScalar,
   dropKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { buildContextOf, mayCopyIntoImage } from './build.ts'
+import { buildContextOf, readStages } from './builtImage.ts'
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**
@@ -142,6 +142,12 @@ const isCode = ({ inBuild, target }: RelativeBind): boolean =>
   inBuild !== null &&
   ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
   !configFilePattern.test(inBuild)
+
+const mayCopyIntoImage = (context: RuleContext, path: string): boolean =>
+  readStages(context)
+    ?.copies.flatMap(({ sources }) => sources)
+    .map((source) => source.replaceAll(/^\.?\/|^\.$|\/\.?$|[*?$].*/g, ''))
+    .some((source) => path.startsWith(source) || source.startsWith(path)) ?? true
 
 const isOnlyRead = ({ readOnly, path, target, files, isOneFile }: RelativeBind): boolean =>
   readOnly ||
