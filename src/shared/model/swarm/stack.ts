@@ -67,6 +67,18 @@ export function lastReadFromGit(
   )
 }
 
+/** What a bind mount's source contains. The lists have the shallowest files, with paths as in `stackFile`. */
+const mountListing = z.object({
+  /** Without Git, all files count as tracked. */
+  tracked: z.array(z.string().max(4096)).max(1000),
+  untracked: z.array(z.string().max(4096)).max(1000),
+  /** Symbolic links that are broken or leave the project. */
+  skippedLinks: z.array(z.string().max(4096)).max(1000),
+  /** Which of the files are in the source's `files`. */
+  read: z.enum(['all', 'tracked', 'none']),
+})
+export type MountListing = z.infer<typeof mountListing>
+
 /** Everything that is needed to load a stack. No other files or environment variables are read. */
 export const stackSource = z.object({
   /** Compose files, `.env`, and the files for env_file, configs and secrets. Secret files are never stored. */
@@ -98,6 +110,8 @@ export const stackSource = z.object({
    * PWD and HOME. As in the Docker CLI, relative bind mounts are resolved against `folder`.
    */
   origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
+  /** By mounted path. A path without a listing has only what is in `files`. Listings are never stored. */
+  listings: z.record(z.string(), mountListing).optional(),
   /** The repository and commit that the files came from. */
   git: gitOrigin.optional(),
   /**
