@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
+import { loadStack } from '../../../core/compose/loadStack.ts'
 import { openMemoryDatabase } from '../../../core/store/database.ts'
 import { PendingPlans, type PendingPlan } from '../plan/pendingPlans.ts'
 import { revisionTable, type RevisionDocument } from './revisionTable.ts'
-import { withoutSecrets } from './stripSecretsFromFiles.ts'
+import { toStoredSource, withoutSecrets } from './stripSecretsFromFiles.ts'
 import { createVariableStore } from '../stackTools.ts'
 
 const pendingPlan = (id: string): PendingPlan => ({
@@ -129,6 +130,16 @@ describe('revisions', () => {
     const { id } = revisionTable(db).add('w1', newRevision)
     db.exec(`UPDATE stack_revisions SET document = json_remove(document, '$.program')`)
     expect(revisionTable(db, () => true).get(id)?.revision.outcome).toBe('detached')
+  })
+
+  it('do not list the files of mounted folders', () => {
+    const source: RevisionDocument['source'] = {
+      ...document.source,
+      files: [{ path: 'a.yml', text: 'services: {}', encoding: 'utf8' }],
+      listings: { data: { tracked: [], untracked: ['data/hush.pdf'], skippedLinks: [], read: 'none' } },
+    }
+    const file = loadStack(source).file ?? expect.fail('invalid file')
+    expect(JSON.stringify(toStoredSource(source, file))).not.toContain('hush')
   })
 
   it('contain neither secret files nor variable values', () => {

@@ -46,7 +46,8 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
   const files = source.files
     .filter(isStored)
     .map((each) => (each === dotEnv ? redactDotEnv(each, dotEnvOf(source), isSecret) : each))
-  const stored = { ...source, files, kept: secretPaths }
+  const { listings: _, ...unlisted } = source
+  const stored = { ...unlisted, files, kept: secretPaths }
   // If the stack uses a value that was removed from .env, keep the value in `env`, which is stored encrypted.
   const remaining = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
