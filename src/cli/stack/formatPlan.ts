@@ -55,7 +55,7 @@ export function formatFinding({
 }: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place'>): Line {
   const location = place === null ? '' : ` (${place.file}:${place.line})`
   return {
-    text: `${capitalize(severity)}: ${message}${location}${hint ? `\n  ${hint}` : ''}`,
+    text: `${capitalize(severity)}: ${message}${location}${hint ? `\n  ${hint.replaceAll('\n', '\n  ')}` : ''}`,
     color: severityColors[severity],
   }
 }
@@ -63,7 +63,7 @@ export function formatFinding({
 export const formatWarnings = ({ findings, dataRisks = [] }: StackPlan): Line[] => [
   ...findings.filter(({ message }) => !dataRisks.some(({ text }) => text === message)).map(formatFinding),
   ...dataRisks.map(({ text, detail }): Line => ({
-    text: `Data at risk: ${text}\n  ${detail}`,
+    text: `Data at risk: ${text}\n  ${detail.replaceAll('\n', '\n  ')}`,
     color: 'red',
   })),
 ]

@@ -64,6 +64,7 @@ export const hostRoutes: readonly Route[] = [
       }
     },
   },
+  { method: 'GET', path: '/containers/*/changes', handle: () => ({ json: [] }) },
   {
     method: 'DELETE',
     path: '/containers/*',

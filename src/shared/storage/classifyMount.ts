@@ -94,18 +94,18 @@ export const isLogFolder = (path: string): boolean => path.startsWith('/var/log/
 export const isCacheTarget = (target: string): boolean =>
   /^(?:\/var)?\/run(?:\/|$)|[/._-](?:caches?|te?mp|logs?|node_modules|venv)(?:\/|$)/i.test(target)
 
-/** Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target. */
-export function isMarked(
+/** The paths in the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable`. */
+export function listMarked(labels: Readonly<Record<string, unknown>>, mark: MountClass): string[] {
+  const targets = labels[`swarmdeck.data.${mark}`]
+  if (typeof targets !== 'string') return []
+  return targets.split(',').flatMap((each) => (each.trim() === '' ? [] : cleanPath(each.trim())))
+}
+
+export const isMarked = (
   labels: Readonly<Record<string, unknown>>,
   mark: MountClass,
   target: string,
-): boolean {
-  const targets = labels[`swarmdeck.data.${mark}`]
-  return (
-    typeof targets === 'string' &&
-    targets.split(',').some((each) => each.trim() !== '' && cleanPath(each.trim()) === cleanPath(target))
-  )
-}
+): boolean => listMarked(labels, mark).includes(cleanPath(target))
 
 /** The host path of a bind mount, or of a volume that binds a folder. Null for any other mount. */
 export function hostPathOf({ type, source, driver, options = {} }: MountFacts): string | null {

@@ -41,8 +41,18 @@ export interface SpecChange extends ProposedService {
   readonly before: ServiceSpec
 }
 
+/** A service of a Compose project that a deploy changes or removes. */
+export interface ProjectService extends SpecChange {
+  /** The paths at which the project's files have a mount, but `after` has none. `/` if they are unknown. */
+  readonly leftOut: readonly string[]
+  readonly leftOutBefore: readonly string[]
+  /** True if the plan found files at risk, so that a second check that fails must not let the deploy pass. */
+  readonly hadFilesAtRisk?: boolean
+}
+
 export interface Proposal {
   readonly services?: readonly ProposedService[]
+  readonly projectServices?: readonly ProjectService[] | undefined
   /** The IDs of the services that the action removes. */
   readonly removedIds?: readonly string[]
   /** The Compose project that the action takes down first. */

@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { AddressPool } from '../../../shared/network/fullNetworks.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
+import type { ProjectService, ProposedService } from '../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { MountedTask, PublishedPort } from '../services/index.ts'
@@ -38,6 +38,7 @@ export interface Facts extends PreflightContext {
   readonly managesData: boolean
   readonly managesStack: boolean
   readonly removedIds: ReadonlySet<string>
+  readonly projectServices: readonly ProjectService[]
   readonly assessments: readonly Assessment[]
   /** The tasks that run now, read from Docker. Empty for a new service. */
   readonly readRunningTasks: (service: ProposedService) => Promise<readonly MountedTask[]>

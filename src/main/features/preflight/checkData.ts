@@ -1,5 +1,6 @@
 // Checks that a service keeps access to its data.
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { mountsOf, summarizeSpec } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Check } from './check.ts'
@@ -19,7 +20,7 @@ export const checkDataLocation: Check = (_, { assessments }) =>
 
 /**
  * Unmounting deletes nothing, and may be intended. It is refused only for a database, which would start
- * empty, and for a rule.
+ * empty, for a project whose files still have a mount there, and for a rule.
  */
 export const checkUnmountedData = forEachService((service, facts) => {
   const { name, before, after } = service
@@ -43,13 +44,19 @@ export const checkUnmountedData = forEachService((service, facts) => {
   )
   if (unmounted.length === 0) return null
   const sources = unmounted.map(({ Source }) => Source)
+  const leftOut = facts.projectServices.find(({ id }) => id === service.id)?.leftOut.map(cleanPath) ?? []
+  const writesToContainer = unmounted.some(
+    ({ Target }) => !mountAt(remaining, Target) && leftOut.some((each) => isWithin(cleanPath(Target), each)),
+  )
   const problem = warning(
     'plan.dataUnmounted',
     name,
     `${name} would no longer mount ${formatList(unmounted.map(({ Source, Target }) => `${Source} at ${Target}`))}.`,
-    'The data is not deleted, but the service would run without it.',
+    `The data is not deleted, but the service would run without it.${writesToContainer ? ' New files would be written to its container, and be lost with its task. Keep the mount, or deploy a revision that has it.' : ''}`,
   )
   const emptiesDatabase =
     sources.includes(databaseStorage(before)?.mount?.source ?? '') && databaseStorage(after)?.mount === null
-  return emptiesDatabase || facts.isUnattended ? asDataLoss(problem, { volumes: sources }) : problem
+  return emptiesDatabase || writesToContainer || facts.isUnattended
+    ? asDataLoss(problem, { volumes: sources })
+    : problem
 })

@@ -32,7 +32,10 @@ function findServerStorage(spec: ServiceSpec, labeled = spec): DatabaseStorage |
 }
 
 /** Whether the change stops a task that runs now. */
-async function stopsTasks(service: ProposedService, { nodes, readRunningTasks }: Facts): Promise<boolean> {
+export async function stopsTasks(
+  service: ProposedService,
+  { nodes, readRunningTasks }: Facts,
+): Promise<boolean> {
   const tasks = await readRunningTasks(service)
   if (tasks.length === 0) return false
   if (service.restarts || (replicaCount(service.after) ?? Infinity) < tasks.length) return true

@@ -3,6 +3,7 @@
 import type { Check } from './check.ts'
 import { checkAddresses } from './checkAddresses.ts'
 import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
+import { checkContainerFiles } from './checkContainerFiles.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkImage } from './checkImage.ts'
@@ -30,6 +31,7 @@ export const CHECKS: readonly Check[] = [
   checkOtherServers,
   checkDatabaseMount,
   checkAnonymousVolumes,
+  checkContainerFiles,
   checkDataLocation,
   checkUnmountedData,
   checkRolledBackPin,

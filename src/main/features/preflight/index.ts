@@ -1,6 +1,7 @@
 // The checks that run before any service changes.
 export { getStorageFingerprint } from './assessDataLocation.ts'
 export type { PreflightContext, Problem } from './check.ts'
+export { CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
 export { checkSshPorts } from './checkSshPorts.ts'
 export { assertNotStopped } from './checkStoppedStack.ts'
 export { findReplacedServers } from './databaseServer.ts'

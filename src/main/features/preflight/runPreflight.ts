@@ -31,6 +31,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     managesData: proposal.managesData === true,
     managesStack: proposal.managesStack === true,
     removedIds: new Set(proposal.removedIds),
+    projectServices: proposal.projectServices ?? [],
     readRunningTasks: createTaskReader(context),
   }
   const found = await runChecks(services, facts)
@@ -40,6 +41,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
   const baseline = await runChecks(unchanged, {
     ...facts,
     nodes: context.state.nodes,
+    projectServices: [],
     assessments: [],
     isPreview: false,
   })

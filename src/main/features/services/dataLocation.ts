@@ -28,7 +28,8 @@ const taskRecord = z
     shouldRun: raw.DesiredState === 'running' || raw.DesiredState === 'ready',
     state: raw.Status?.State ?? 'new',
     error: raw.Status?.Err ?? '',
-    hasContainer: (raw.Status?.ContainerStatus?.ContainerID ?? '') !== '',
+    /** Empty until the task has a container. */
+    containerId: raw.Status?.ContainerStatus?.ContainerID ?? '',
     mounts: raw.Spec?.ContainerSpec?.Mounts ?? [],
   }))
 /** A task together with the mounts that it was created with. */
@@ -55,8 +56,8 @@ export async function readMountedTasks(
 }
 
 const STARTED_STATES = new Set(['starting', 'running', 'complete', 'shutdown', 'failed', 'orphaned'])
-const hasRun = ({ state, hasContainer, error }: MountedTask): boolean =>
-  STARTED_STATES.has(state) && hasContainer && !error.startsWith('starting container failed')
+const hasRun = ({ state, containerId, error }: MountedTask): boolean =>
+  STARTED_STATES.has(state) && containerId !== '' && !error.startsWith('starting container failed')
 
 /**
  * Finds the nodes on which the service's tasks last ran. The result is unreliable for a service with 0

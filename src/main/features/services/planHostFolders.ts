@@ -250,7 +250,7 @@ async function findEarlierUser(
 ): Promise<{ readonly name: string; readonly hasRun: boolean } | null> {
   const hasRunWith = async (id: string, folder: string): Promise<boolean> =>
     (await readMountedTasks(engine, { service: [id] }, signal)).some(
-      ({ hasContainer, mounts }) => hasContainer && mountsPath(mounts, folder),
+      ({ containerId, mounts }) => containerId !== '' && mountsPath(mounts, folder),
     )
   for (const other of state.services.values()) {
     const folders = listHostPaths(other).filter((folder) => isWithin(path, folder))

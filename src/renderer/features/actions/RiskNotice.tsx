@@ -82,7 +82,11 @@ export function RiskNotice({
   const fixable = risks.filter((risk) => findFix(risk) !== null)
   const losesData = risks.some(({ isOutage }) => !isOutage)
   const details = risks.flatMap(({ text, detail }) => (explained.includes(text) ? [] : detail))
-  const advice = [...new Set(details)].map((detail) => <p key={detail}>{detail}</p>)
+  const advice = [...new Set(details)].map((detail) => (
+    <p key={detail} style={{ whiteSpace: 'pre-line', overflowWrap: 'anywhere' }}>
+      {detail}
+    </p>
+  ))
   return (
     <AttentionNotice
       tone="warn"

@@ -22,6 +22,22 @@ export const inspectContainer = (
   options?: ReadOptions,
 ): Promise<unknown> => get(engine, `${pathOf('container', id)}/json`, 'a container', signal, options)
 
+/** Lists the paths that differ from the image. Mounts are not searched. */
+export async function listContainerChanges(
+  engine: Engine,
+  id: string,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const changes = await get(
+    engine,
+    `${pathOf('container', id)}/changes`,
+    'the changes of a container',
+    signal,
+  )
+  // Docker sends `null` if there are none, which the client library leaves unparsed.
+  return Buffer.isBuffer(changes) && changes.toString().trim() === 'null' ? [] : changes
+}
+
 /** Does not pull the image. Returns the ID even if `signal` aborts, so that the caller can remove the container. */
 export async function createContainerWithoutPull(
   engine: Engine,

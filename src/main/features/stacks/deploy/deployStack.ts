@@ -109,7 +109,10 @@ export async function startDeploy(
   const live = await readLiveSwarm(engine, signal, { stack: plan.stack, configs })
   assertPlanIsCurrent(pendingPlan, live)
   const proposal = proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed)
-  await tools.preflight({ ...proposal, replacedProject: replacement?.project }, { engine, signal })
+  await tools.preflight(
+    { ...proposal, projectServices: pendingPlan.projectServices, replacedProject: replacement?.project },
+    { engine, signal },
+  )
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))

@@ -44,6 +44,7 @@ import type { PendingPlan } from './pendingPlans.ts'
 import { findMovedTags, findRevisionImages, withImages } from '../revisions/revisionImages.ts'
 import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
+import { listProjectServices } from './listProjectServices.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import { planNetworks, toAddressPool } from './planNetworks.ts'
 import { findNetworkConflicts, listNetworkNames } from './findNetworkConflicts.ts'
@@ -62,7 +63,13 @@ import { findDesiredVolumes } from './desiredVolumes.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 import { findOrderProblems } from '../startOrder/findOrderProblems.ts'
 import { planMigrations } from '../startOrder/planMigrations.ts'
-import { listRisks, runPreflight, toPlanFindings, type PreflightContext } from '../../preflight/index.ts'
+import {
+  CONTAINER_FILES_CODE,
+  listRisks,
+  runPreflight,
+  toPlanFindings,
+  type PreflightContext,
+} from '../../preflight/index.ts'
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import type { ImageBuild } from '../build/nameBuilds.ts'
 import { planBuiltImages } from '../build/planBuiltImages.ts'
@@ -243,6 +250,12 @@ export async function createDeployPlan(
     publishedPorts(each.name, each.spec).some((used) => ports.some((port) => portsConflict(used, port))),
   )
   const proposal = proposeDeploy(desiredServices, services.items, removed)
+  const projectServices = listProjectServices(
+    { services: desiredServices, removed },
+    proposal,
+    options,
+    liveRevisions,
+  )
   const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {
     ...deps,
     state,
@@ -252,7 +265,8 @@ export async function createDeployPlan(
       options.createFolders === true && !options.findings.some(({ code }) => code === 'compose.relativeBind'),
     retried: findRetriedServices(history),
   })
-  const { problems, existingProblems } = await runPreflight(proposal, {
+  const checked = { ...proposal, projectServices }
+  const { problems, existingProblems } = await runPreflight(checked, {
     ...deps,
     state,
     signal,
@@ -388,6 +402,12 @@ export async function createDeployPlan(
     fills: volumes.fills,
     removed,
     removedFirst: new Set(portConflictServices.map(({ name }) => name)),
+    projectServices: projectServices.map((each) => ({
+      ...each,
+      hadFilesAtRisk: problems.some(
+        ({ code, item, harm }) => code === CONTAINER_FILES_CODE && item === each.name && harm,
+      ),
+    })),
     digests: services.digests,
   }
 }

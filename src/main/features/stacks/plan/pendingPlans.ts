@@ -13,7 +13,7 @@ import type { Json, StackRequests } from '../../../core/compose/buildDeployReque
 import type { SecretFingerprints } from '../revisions/secretFingerprints.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
-import type { ProposedService } from '../../../core/actions/proposal.ts'
+import type { ProjectService, ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 import type { Replacement } from './replacement.ts'
 import type { ImageWork } from '../build/planBuiltImages.ts'
@@ -77,6 +77,7 @@ export interface PendingPlan {
   readonly removed: readonly LiveService[]
   /** Services that must be removed first because another service takes over their ports. */
   readonly removedFirst: ReadonlySet<string>
+  readonly projectServices?: readonly ProjectService[]
   /** A hash of each field of each service. The hashes are used later to detect manual changes. */
   readonly digests: FieldDigests
   /** Variables that have neither a value nor a default. An empty string was substituted for each. */

@@ -1,0 +1,35 @@
+// Lists the existing services of a Compose project that a deploy changes or removes, for the preflight.
+import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { isSpecChange, type ProjectService, type Proposal } from '../../../core/actions/proposal.ts'
+import type { LiveRevisions } from '../revisions/runningRevisions.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+
+export function listProjectServices(
+  { services, removed }: Pick<PendingPlan, 'services' | 'removed'>,
+  proposal: Proposal,
+  { stack, source }: { readonly stack: string; readonly source: StackSource },
+  revisions: LiveRevisions,
+): ProjectService[] {
+  const record = readProjectRecord(source)
+  const changed = new Set(services.flatMap(({ name, changes }) => (changes ? name : [])))
+  return [
+    ...(proposal.services ?? []).filter(isSpecChange).filter(({ name }) => changed.has(name)),
+    ...removed.map(({ id, name, spec }) => ({ id, name, before: spec, after: spec, restarts: true })),
+  ].flatMap((service) => {
+    const files = revisions.services.get(service.name)?.deployedBy.document.source
+    const deployed = files === undefined ? null : readProjectRecord(files)
+    if (record === null && deployed === null) return []
+    const key = service.name.slice(stack.length + 1)
+    const next = changed.has(service.name) ? record : null
+    // A new translation either names each left-out mount, or mounts something there.
+    const earlier = next?.translator ? deployed?.leftOut[key] : listLeftOut(deployed, key)
+    return { ...service, leftOut: listLeftOut(next, key), leftOutBefore: earlier ?? [] }
+  })
+}
+
+/** Version 0.3 recorded only that it left out a mount, which could be anywhere in any built service. */
+function listLeftOut(record: ProjectRecord | null, key: string): string[] {
+  if (record?.translator !== 0) return record?.leftOut[key] ?? []
+  return key in record.builds && record.notes.some(({ code }) => code === 'mountLeftOut') ? ['/'] : []
+}
