@@ -81,6 +81,7 @@ export interface PlanOptions {
   readonly source: StackSource
   /** The original stack files, including any files that the deploy copies into volumes. */
   readonly files: StackSource['files']
+  readonly listings?: StackSource['listings']
   readonly file: ComposeFile
   readonly createFolders?: boolean
   readonly prune: boolean
@@ -239,7 +240,7 @@ export async function createDeployPlan(
   const volumes = planVolumeFiles(
     volumePlan.items,
     desiredServices,
-    { ...source, files: options.files },
+    { ...source, files: options.files, listings: options.listings },
     nodes,
     inspection.volumes,
   )

@@ -62,6 +62,7 @@ export async function planSource(
   const planned = await compareWithSwarm(planning, {
     source,
     files: edited.files,
+    listings: edited.listings,
     file,
     builds: named.builds,
     isSameSecret: (id, data) =>
@@ -95,7 +96,10 @@ export async function planSource(
 
 async function compareWithSwarm(
   planning: Planning,
-  options: Pick<PlanOptions, 'source' | 'files' | 'file' | 'builds' | 'isSameSecret' | 'findings'>,
+  options: Pick<
+    PlanOptions,
+    'source' | 'files' | 'listings' | 'file' | 'builds' | 'isSameSecret' | 'findings'
+  >,
 ): Promise<PendingPlan> {
   const { state, stacks, request, signal } = planning
   const { connectionId, stack, replacement } = request
