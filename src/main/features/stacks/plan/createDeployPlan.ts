@@ -237,10 +237,11 @@ export async function createDeployPlan(
     allServices: live.services,
     nodes,
   })
+  const originalSource = { ...source, files: options.files, listings: options.listings }
   const volumes = planVolumeFiles(
     volumePlan.items,
     desiredServices,
-    { ...source, files: options.files, listings: options.listings },
+    originalSource,
     nodes,
     inspection.volumes,
   )

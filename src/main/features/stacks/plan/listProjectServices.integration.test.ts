@@ -10,7 +10,7 @@ it('checks a project’s services in the plan, and again in the deploy', { timeo
     () => ({ kind: 'demo', nodes: 1, services: 1 }),
     () => [],
   )
-  onTestFinished(() => demo.close())
+  onTestFinished(async () => void (await demo.close()))
   async function plan(volumes: string, leftOut: string) {
     const text = `x-swarmdeck: { origin: files, translator: 1, leftOut: { web: [${leftOut}] } }
 services: { web: { image: 'nginx:1.27', volumes: [${volumes}] } }
