@@ -7,7 +7,7 @@ import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { relativePosixPath } from '../../main/core/platform/paths.ts'
 import { readTextFile } from '../../main/core/platform/textFiles.ts'
 import { findDefaultFiles, readComposeFiles } from '../../main/features/stacks/index.ts'
-import { OVERRIDE_CHOICE } from '../../shared/compose/projectRecord.ts'
+import { NAMED_OVERRIDE_CHOICE } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import {
   stackName,
@@ -34,7 +34,7 @@ export async function readProject(options: Options, terminal: Terminal): Promise
   const folder = dirname(paths[0] ?? '')
   const compose = paths.map((path) => relativePosixPath(folder, path))
   // Unlike a caller of the browser host, the user of a terminal may read any file.
-  const read = await readComposeFiles(folder, compose, terminal.interrupt, parse(folder).root)
+  const read = await readComposeFiles(folder, compose, terminal.interrupt, parse(folder).root, env)
   // `--env-file` replaces `.env`, which a service may still use as its `env_file`.
   const isUsed = ({ path }: StackFile): boolean =>
     path !== '.env' ||
@@ -50,8 +50,9 @@ export async function readProject(options: Options, terminal: Terminal): Promise
   }
 
   const asProject = { origin: 'folder', isLocal: false } as const
-  const choices: AdaptChoices =
-    hasNamedFiles && /\.override\.ya?ml$/.test(compose[1] ?? '') ? { [OVERRIDE_CHOICE]: { way: 'in' } } : {}
+  const choices = {
+    [NAMED_OVERRIDE_CHOICE]: { on: hasNamedFiles && /\.override\.ya?ml$/.test(compose[1] ?? '') },
+  }
   const draft = adaptStack(source, options.stack || 'stack', choices, env, [], { asProject })
   // A path with a variable is known only now.
   source.files.push(...(await readMissingFiles(loadStack(draft.source).check, folder, source.files)))

@@ -89,6 +89,17 @@ test('uses profiles, and an override file only if it is named', async () => {
   expect(await list('-f compose.yaml -f compose.override.yaml')).toEqual(['a_adminer', 'a_web'])
 })
 
+test('remembers that the override file was chosen, but not that it was named', async () => {
+  const project = create({
+    'compose.yaml': web(),
+    'compose.override.yaml': 'services: { web: { environment: { DEBUG: "1" } } }',
+  })
+  expect(await project.run('up -f compose.yaml -f compose.override.yaml')).toMatchObject({ code: 0 })
+  expect(await project.plan()).toMatchObject({ changes: true })
+  expect(await project.run('up --choose override=in')).toMatchObject({ code: 0 })
+  expect(await project.plan()).toMatchObject({ changes: false })
+})
+
 test('includes a profile that an earlier deploy excluded', async () => {
   const project = create({ 'compose.yaml': web('  tools: { image: nginx, profiles: [debug] }\n') })
   expect(await project.run('up --choose profiles.debug=out')).toMatchObject({ code: 0 })
@@ -148,6 +159,15 @@ test('names the mounted and built scripts that have Windows line endings', async
   expect(await findMessage()).toMatch(/^init.sh and app\/start.sh have/)
   project.write({ 'init.sh': '#!/bin/sh\n', 'app/start.sh': '#!/bin/sh\n' })
   expect(await findMessage()).toBeUndefined()
+})
+
+test('prints how to keep a mount that it leaves out', async () => {
+  const project = create({
+    'compose.yaml': 'services: { web: { build: ., volumes: ["./src:/app/src"] } }',
+    Dockerfile: 'FROM scratch\nCOPY . /app',
+    'src/app.py': 'print()',
+  })
+  expect((await project.plan()).err).toContain('--choose services.web.volumes./app/src=local')
 })
 
 test('keeps a mounted file that the Dockerfile does not copy', async () => {

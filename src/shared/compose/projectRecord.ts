@@ -12,6 +12,8 @@ export const UNBUILT_IMAGE = 'swarmdeck.invalid/unbuilt'
 export const REGISTRY_CHOICE = 'registry'
 /** The ID of the choice that includes (`in`) or leaves out (`out`) the implicit override file. */
 export const OVERRIDE_CHOICE = 'override'
+/** The ID of the choice that is `on` if the last command named the override file, which then is included. */
+export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
 /** Raise it if the same files get another translation, so that a merge does not take the old one for an edit. */
 export const TRANSLATOR_VERSION = 1
 
@@ -68,6 +70,10 @@ const projectRecord = z.object({
   notes: z.array(projectNote).default([]),
   /** By service, the targets at which Compose would keep written files, but the stack does not. */
   leftOut: z.record(z.string(), z.array(z.string())).default({}),
+  /** By service and target, the project's path that a volume or a path on the node stands for. */
+  sources: z.record(z.string(), z.record(z.string(), z.string())).default({}),
+  /** True if the project took over a stack that came from a conversion. */
+  adopted: z.stringbool().optional(),
   /** By service. */
   builds: z.record(z.string(), projectBuild).default({}),
 })

@@ -28,6 +28,7 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       const options = {
         stack,
         project,
+        deployed: last?.document.source,
         env: redactEnv(withVisibleVariables(source, stacks, caller).env, source.env),
         shares: stacks.shares.list(),
         isLocal: getCapabilities(clusters.connection(connectionId), [...nodes.values()], isUsersComputer)

@@ -45,12 +45,8 @@ export type { DesiredService } from './plan/pendingPlans.ts'
 export type { PrepareReplacement }
 export { findLocalMounts } from './storageNode/dataMounts.ts'
 export { removeStack } from './removal/removeStack.ts'
-export {
-  findDefaultFiles,
-  readComposeFiles,
-  readReferencedFiles,
-  stackFileOf,
-} from './files/readStackFolder.ts'
+export { findDefaultFiles, readComposeFiles, readReferencedFiles } from './files/readStackFolder.ts'
+export { stackFileOf } from './files/stackFileReader.ts'
 export { inspectNodes } from './plan/inspectNodes.ts'
 export { planSource } from './plan/planFromFiles.ts'
 export { removeVolumesStep } from './removal/stackRemovalSteps.ts'

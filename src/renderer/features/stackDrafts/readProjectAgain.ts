@@ -27,7 +27,8 @@ export async function readProjectAgain(
     translateDraft(client, connectionId, { name, source: { ...source, env, profiles, variablesOf } }, signal)
   if (record?.origin === 'git' && git !== undefined) {
     const draft = await translate(await client.stacks.readGit({ ...git, ref: git.commit }, { signal }))
-    return { ...draft, source: withFiles({ ...deployed, files: draft.source.files }, deployed.files) }
+    const { files, listings } = draft.source
+    return { ...draft, source: withFiles({ ...deployed, files, listings }, deployed.files) }
   }
   if (path === undefined)
     throw new AppError('input.invalid', `${name} was not deployed from a Compose project’s folder.`, {

@@ -7,7 +7,9 @@ import type {
   ComposeProblem,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import { TRANSLATOR_VERSION } from '../../../../shared/compose/projectRecord.ts'
 import { variablesOf } from '../load/loadFiles.ts'
+import { readDeployedProject } from './deployedProject.ts'
 import { inlineExtends } from './extendsService.ts'
 import { serviceKeySupport, topLevelKeySupport } from './keySupport.ts'
 import { rebaseIncluded } from './relativePaths.ts'
@@ -23,7 +25,7 @@ import { recordBuild } from './service/build.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
 import { adaptMounts } from './service/mounts.ts'
 import { adaptNetworking, recordSharedNetwork } from './service/networking.ts'
-import { dropOverriddenMounts, recordWritablePaths } from './service/relativeBind.ts'
+import { dropOverriddenMounts, recordBinds } from './service/relativeBind.ts'
 import { adaptResources } from './service/resources.ts'
 import { adaptSettings } from './service/settings.ts'
 import { adaptLifecycle, proposeRestartPolicy, recordOneOffServices } from './service/lifecycle.ts'
@@ -42,6 +44,8 @@ import { adaptUnrunnable } from './service/unrunnable.ts'
 import { adaptOverride, proposeRegistry, writeRecord } from './topLevel/project.ts'
 import { keepRunningProject } from './service/runningProject.ts'
 import { keepRunningPorts } from './service/runningPorts.ts'
+import { keepConversion } from './service/adoptedConversion.ts'
+import { labelBuiltDatabase } from './service/builtImage.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
 
 export interface AdaptResult {
@@ -51,6 +55,8 @@ export interface AdaptResult {
   readonly problems: ComposeProblem[]
   /** The project's own name, from COMPOSE_PROJECT_NAME or `name`. */
   readonly name: string | null
+  /** The mounted folders whose files are needed, but are not in the source. */
+  readonly unread?: AdaptContext['unread']
 }
 
 /**
@@ -60,6 +66,7 @@ export interface AdaptResult {
  * @param choices the user's choices by adaptation ID
  * @param env the variables that rules can inspect. Pass this if `source.env` is
  * incomplete.
+ * @param options.deployed the files of the stack's last revision
  * @param shares saved network shares that the user can choose as storage for volumes
  */
 export function adaptStack(
@@ -72,7 +79,10 @@ export function adaptStack(
     keepsDatabasePorts = false,
     project,
     asProject,
-  }: Partial<Pick<AdaptContext, 'keepsDatabasePorts' | 'project' | 'asProject'>> = {},
+    deployed,
+  }: Partial<Pick<AdaptContext, 'keepsDatabasePorts' | 'project' | 'asProject'>> & {
+    readonly deployed?: StackSource | undefined
+  } = {},
 ): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
   const yaml = createYamlReader(files)
@@ -81,6 +91,7 @@ export function adaptStack(
   const adaptations: Adaptation[] = []
   const problems: ComposeProblem[] = []
   const compose = [...source.compose]
+  const unread: AdaptContext['unread'] = new Map()
   const own = variablesOf({ ...source, env }, asProject && { variables: {} })
   const writtenName =
     source.compose.flatMap((path) => textIn(yaml(path)?.root ?? null, 'name') ?? []).at(-1) ?? ''
@@ -119,7 +130,11 @@ export function adaptStack(
         networkSharers: new Map(),
         builds: new Map(),
         relayedPorts: [],
-        writablePaths: new Set(),
+        binds: new Map(),
+        targets: new Map(),
+        mountRecord: { leftOut: {}, sources: {} },
+        unread,
+        deployed: deployed && asProject && !project ? readDeployedProject(deployed) : null,
         mounted: new Map(),
         keepsDatabasePorts,
         project,
@@ -139,7 +154,7 @@ export function adaptStack(
     })
     return { adaptations: [], source, problems, name }
   }
-  return { adaptations, problems, name, source: { ...source, files: [...files.values()], compose } }
+  return { adaptations, problems, name, unread, source: { ...source, files: [...files.values()], compose } }
 }
 
 function adaptFiles(stack: AdaptContext, variables: Record<string, string>): void {
@@ -163,16 +178,13 @@ function adaptFiles(stack: AdaptContext, variables: Record<string, string>): voi
   for (const rule of [recordOneOffServices, recordSharedNetwork])
     for (const definition of definitions) rule(definition)
   for (const service of listServices()) recordBuild(service)
+  for (const service of listServices()) keepConversion(service)
   if (stack.asProject) adaptStartOrder(listServices(), omitted)
-  for (const rule of [
-    adaptVolumesFrom,
-    dropOverriddenMounts,
-    recordWritablePaths,
-    keepRunningProject,
-    adaptService,
-  ])
+  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, recordBinds, keepRunningProject, adaptService])
     for (const definition of remaining) rule(definition)
-  if (stack.project) for (const service of listServices()) keepRunningPorts(service)
+  if (stack.project || stack.deployed?.isConverted)
+    for (const service of listServices()) keepRunningPorts(service)
+  if (stack.asProject && !stack.project) for (const service of listServices()) labelBuiltDatabase(service)
   if (stack.asProject) adaptEndpoints(listServices())
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)
@@ -188,14 +200,13 @@ function adaptFiles(stack: AdaptContext, variables: Record<string, string>): voi
 }
 
 function recordProject(top: RuleContext, variables: Record<string, string>): void {
-  const { asProject, project, source, choices, problems, notes, main } = top.stack
+  const { asProject, project, source, choices, problems, notes, main, mountRecord, deployed } = top.stack
   if (asProject === undefined) return
   const builds = project ? [] : [...top.stack.builds]
   if (builds.length > 0) proposeRegistry(top)
   writeRecord(main, {
     origin: asProject.origin,
-    translator: 0,
-    leftOut: {},
+    translator: TRANSLATOR_VERSION,
     files: source.compose,
     local: asProject.isLocal,
     choices,
@@ -209,6 +220,8 @@ function recordProject(top: RuleContext, variables: Record<string, string>): voi
         hint,
       })),
     ],
+    ...mountRecord,
+    ...(deployed?.isConverted && { adopted: true }),
     builds: Object.fromEntries(builds),
   })
 }

@@ -19,10 +19,11 @@ export function uniqueName(
   root: YAMLMap,
   kind: 'volumes' | 'configs' | 'secrets' | 'networks' | 'services',
   name: string,
+  isReserved: (name: string) => boolean = () => false,
 ): string {
-  const existing = mapIn(root, kind)
-  if (existing === null || !hasKey(existing, name)) return name
-  for (let count = 2; ; count++) if (!hasKey(existing, `${name}_${count}`)) return `${name}_${count}`
+  const isFree = (each: string): boolean => !hasKey(mapIn(root, kind), each) && !isReserved(each)
+  if (isFree(name)) return name
+  for (let count = 2; ; count++) if (isFree(`${name}_${count}`)) return `${name}_${count}`
 }
 
 /**
@@ -40,6 +41,9 @@ export const folderLabel = 'swarmdeck.folder'
 
 /** The volume label that holds the digest of the files copied from a project's folder. */
 export const folderDigestLabel = 'swarmdeck.folder-digest'
+
+/** Marks a volume that is named after its files, and that no service writes to. Such a copy can be removed. */
+export const folderCopyLabel = 'swarmdeck.folder-copy'
 
 export const digestFiles = (files: readonly StackFile[]): string =>
   hash('sha256', JSON.stringify(files.map(({ path, text }) => `${path}\0${text}`).toSorted())).slice(0, 8)

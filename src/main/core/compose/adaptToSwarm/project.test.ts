@@ -54,14 +54,16 @@ describe('the record', () => {
   })
 })
 
-it('asks nothing about an ordinary project, and leaves no problem', () => {
+it('lists only the left-out mount of an ordinary project, and leaves no problem', () => {
   const text = `name: notes\n${services(
     'web: { build: ., ports: ["80:80"], container_name: web1, depends_on: [db], volumes: [".:/app", "./a.conf:/etc/a.conf"] }',
     'db: { image: postgres, restart: always, expose: [5432], privileged: false, volumes: ["data:/var/lib/postgresql/data"] }',
   )}volumes: { data: }\n`
-  const { questions, problems, name, notes } = translate(text, { others: { 'a.conf': 'a' } })
+  const { questions, problems, name, notes } = translate(text, {
+    others: { 'a.conf': 'a', Dockerfile: 'FROM node\nCOPY . .' },
+  })
   expect({ questions, problems, name, notes }).toEqual({
-    questions: [],
+    questions: ['services.web.volumes./app'],
     problems: [],
     name: 'notes',
     notes: ['note mountLeftOut', 'note routingMesh'],
@@ -76,7 +78,12 @@ describe('builds', () => {
     const text = services(`web: { image: x:1, build: { context: "./\${DIR}", args: ${args} } }`)
     const result = translate(text, { env: { DIR: 'web', TOKEN: 's3cret' } })
     expect(result.builds).toEqual({
-      web: { context: './web', dockerfile: 'Dockerfile', args: { TOKEN: 's3cret', EMPTY: '', V: '2' } },
+      web: {
+        context: './web',
+        dockerfile: 'Dockerfile',
+        hidden: ['s3cret'],
+        args: { TOKEN: 's3cret', EMPTY: '', V: '2' },
+      },
     })
     expect(result.services['web']?.image).toBe('swarmdeck.invalid/unbuilt')
     expect(result.source.files[0]?.text).not.toContain('s3cret')
@@ -437,6 +444,7 @@ it('keeps mounted folders as bind mounts on this computer only', () => {
     services: { web: { configs: [{ target: '/etc/a.conf' }] } },
   })
   expect(translate(text, options).services['web']?.volumes).toMatchObject([
+    { type: 'volume', target: '/app' },
     { type: 'volume', target: '/media' },
   ])
 })

@@ -14,6 +14,8 @@ import type { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dropKey, hasKey, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import type { DeployedProject } from './deployedProject.ts'
+import type { Mount } from './service/parseMount.ts'
 import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
 
 /** A change that a rule proposes for one key. */
@@ -89,8 +91,16 @@ export interface AdaptContext {
   readonly networkSharers: Map<string, ReadonlySet<string>>
   readonly builds: Map<string, ProjectBuild>
   readonly relayedPorts: RelayedPort[]
-  /** The project paths that a service mounts with write access. */
-  readonly writablePaths: Set<string>
+  /** By project path, the relative bind mounts of all services. */
+  readonly binds: Map<string, readonly ServiceMount[]>
+  /** By service, the targets of all of its mounts. */
+  readonly targets: Map<string, readonly string[]>
+  /** The fields of the project's record that describe its mounts. */
+  readonly mountRecord: Pick<ProjectRecord, 'leftOut' | 'sources'>
+  /** The folders whose files are needed but were not read. */
+  readonly unread: Map<string, 'all' | 'tracked'>
+  /** The project's last revision. */
+  readonly deployed: DeployedProject | null
   /**
    * How each relative bind mount was converted, by path. Other services that mount the same path reuse the
    * conversion.
@@ -104,6 +114,10 @@ export interface AdaptContext {
   /** The Compose project that the stack replaces. */
   readonly project: RunningProject | undefined
   isChanged: boolean
+}
+
+export interface ServiceMount extends Mount {
+  readonly context: RuleContext
 }
 
 export interface IncludedFile {
@@ -185,7 +199,7 @@ export function createRuleContext(
       const key = proposal.idSuffix ?? proposal.key
       const id =
         proposal.id ?? uniqueId(stack, `${location.path === '' ? '' : `${location.path}.`}${key}`, file)
-      const userChoice = stack.choices[id] ?? {}
+      const userChoice = findChoice(stack.choices, id) ?? {}
       const switchable = proposal.switchable ?? true
       const ways = proposal.ways ?? []
       const way = ways.some(({ id }) => id === userChoice.way)
@@ -229,6 +243,10 @@ export function createRuleContext(
     },
   }
 }
+
+/** A choice for the same key in a later file, `ID@file`, still applies once only one file has that key. */
+export const findChoice = (choices: AdaptChoices, id: string): AdaptChoices[string] | undefined =>
+  choices[id] ?? Object.entries(choices).findLast(([key]) => key.startsWith(`${id}@`))?.[1]
 
 function toNote(adaptation: Adaptation, severity: ProjectNote['severity'], code: string): ProjectNote {
   const { service, title, reason, hint, place } = adaptation

@@ -42,8 +42,11 @@ export async function readProjectFiles(
   await readReferencedFiles(compose, {
     textOf: (path) => files.get(path)?.text ?? null,
     readOptional: async (path, role) => {
-      // Mounted files stay on the node.
-      const bytes = role === 'mount' || files.has(path) || files.size >= MAX_FILES ? null : await read(path)
+      // Mounted files stay on the node, and the stack keeps the running images.
+      const bytes =
+        role === 'mount' || role === 'build' || files.has(path) || files.size >= MAX_FILES
+          ? null
+          : await read(path)
       if (bytes !== null) files.set(path, stackFileOf(path, bytes))
     },
   })

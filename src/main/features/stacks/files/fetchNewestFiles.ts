@@ -1,6 +1,7 @@
 // Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
 import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
+import { alignTranslations } from './alignTranslations.ts'
 import { findChangedSecrets, mergeSecretFiles, type SecretMergeOptions } from './mergeSecretFiles.ts'
 import { mergeStackFiles, type FindBase, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'
 import { digestComposeFiles, readEarlierCommit, readRepository, type GitSource } from './readRepository.ts'
@@ -41,8 +42,11 @@ export async function fetchNewestFiles(
     compose: source.compose.map(rename),
     files: source.files.map((file) => ({ ...file, path: rename(file.path) })),
   })
-  const [ours, base] = [withNewPaths(edited), earlier && withNewPaths(earlier)]
   const { composeDigest = digestComposeFiles(deployed) } = deployed.git
+  const { ours, base, unclear } = alignTranslations(
+    { ours: withNewPaths(edited), base: earlier && withNewPaths(earlier), theirs: fetched },
+    composeDigest,
+  )
   const isEdited = composeDigest !== digestComposeFiles(edited)
   const findBase: FindBase = (path) => {
     if (base !== null) return base.files.find((file) => file.path === path)
@@ -59,6 +63,7 @@ export async function fetchNewestFiles(
   const { source, conflicts } = await mergeStackFiles(findBase, ours, fetched, {
     ...options,
     replacedSecrets,
+    unclear,
   })
   const keepsFileList =
     (ours.compose.join() !== base?.compose.join() || ours.compose.some((path) => !paths.has(path))) &&
@@ -68,6 +73,7 @@ export async function fetchNewestFiles(
     compose: keepsFileList ? ours.compose : fetched.compose,
     kept: (deployed.kept ?? []).filter((each) => !paths.has(each)),
     git: fetched.git,
+    listings: fetched.listings,
   }
   const withSecrets = await mergeSecretFiles(base, ours, merged, options)
   return {

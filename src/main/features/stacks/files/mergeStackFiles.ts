@@ -26,6 +26,8 @@ export interface MergeOptions {
   readonly choices?: MergeChoices | undefined
   /** The keys of the secrets for which the newer files replace a rotation. */
   readonly replacedSecrets?: readonly string[] | undefined
+  /** By Compose file, the keys that conflict, because their values may or may not be edits. */
+  readonly unclear?: ReadonlyMap<string, readonly string[]>
   /** The variables of the last deploy. */
   readonly variables: StackSource['env']
   readonly git: GitDeps
@@ -92,7 +94,14 @@ export async function mergeStackFiles(
     const original = findBase(path)
     const isEnvFile = /(?:^|[./])env(?:\.(?!ya?ml$)\w+)?$/.test(path) || envFiles.has(path)
     const base = original?.encoding === 'utf8' && isEnvFile ? redactLike(original, ours, variables) : original
-    const forced = isCompose && other ? [...replaced, ...findIgnoredFiles(findBase, mine, other, theirs)] : []
+    const forced =
+      isCompose && other
+        ? [
+            ...replaced,
+            ...findIgnoredFiles(findBase, mine, other, theirs),
+            ...(options.unclear?.get(path) ?? []),
+          ]
+        : []
     let merged: StackFile | undefined | null = null
     if (isSame(mine, base) || isSame(mine, other)) merged = other
     else if (other && base !== null && [base, mine, other].every((each) => each?.encoding !== 'base64')) {

@@ -1,16 +1,18 @@
 // Reads Compose files and the files they reference from a local folder. Other files are never read.
-import { open, readdir, realpath, stat } from 'node:fs/promises'
+import { readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
-import { basename, dirname, join, resolve, sep } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
-import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
-import { expandPath, isInsideFolder, relativePosixPath } from '../../../core/platform/paths.ts'
+import { OVERRIDE_CHOICE } from '../../../../shared/compose/projectRecord.ts'
+import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
+import { variablesOf } from '../../../core/compose/load/loadFiles.ts'
+import { expandPath, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
-import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { findDockerfiles, findReferencedFiles } from './referencedFiles.ts'
+import { NO_GIT_INDEX } from '../../../core/git/gitIndex.ts'
+import { findBuildFiles, findReferencedFiles } from './referencedFiles.ts'
+import { invalidPathError, MAX_FILES, StackFileReader } from './stackFileReader.ts'
 
 const composeNames = [
   'compose.yaml',
@@ -24,13 +26,7 @@ const composeNames = [
 ]
 /** Only YAML files are accepted as Compose files, so that an import cannot be pointed at an arbitrary file. */
 const yamlExtension = /\.(ya?ml)$/i
-const MAX_FILE_BYTES = 5 * 1024 ** 2
-const MAX_TOTAL_BYTES = 32 * 1024 ** 2
-const MAX_FILES = 400
 const MAX_SUGGESTED_FILES = 12
-/** Bind-mounted files are imported so that they can become configs. Swarm limits a config to 1000 KiB. */
-const MAX_MOUNT_BYTES = 1000 * 1024
-const MAX_MOUNT_FILES = 50
 
 /**
  * Throws AppError `input.invalid` if there is no Compose file at the path, a Compose file is outside `root`, or the
@@ -60,9 +56,7 @@ export async function readStackFolder(
   const compose = isFile
     ? [basename(absolutePath)]
     : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
-  for (const each of compose) await reader.readRequired(each)
-  await readReferencedFiles(compose, reader)
-  const source = { files: reader.files(), compose, env: {}, profiles: [] }
+  const source = await readSource(reader, compose, {})
   // Do not record a temporary Git clone as the files' origin. `root` is set only for such clones.
   return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
 }
@@ -71,12 +65,14 @@ export async function readStackFolder(
  * Reads the named files of a project. Throws like `readStackFolder`.
  * @param compose relative to `path`
  * @param root no file outside this folder is read
+ * @param env the variables that paths can use, besides those in `.env`
  */
 export async function readComposeFiles(
   path: string,
   compose: readonly string[],
   signal: AbortSignal,
   root?: string,
+  env: StackSource['env'] = {},
 ): Promise<StackSource> {
   const folder = await realpath(path).catch(() => {
     throw invalidPathError(
@@ -87,15 +83,24 @@ export async function readComposeFiles(
   const other = compose.find((each) => !yamlExtension.test(each))
   if (other !== undefined) throw notComposeError(other)
   const reader = new StackFileReader(folder, root ?? folder, NO_GIT_INDEX, signal)
+  return { ...(await readSource(reader, [...compose], env)), origin: { folder, home: homedir() } }
+}
+
+async function readSource(reader: StackFileReader, compose: string[], env: StackSource['env']) {
   for (const each of compose) await reader.readRequired(each)
-  await readReferencedFiles(compose, reader)
-  return {
-    files: reader.files(),
-    compose: [...compose],
-    env: {},
-    profiles: [],
-    origin: { folder, home: homedir() },
+  await readReferencedFiles(compose, reader, env)
+  const toSource = (): StackSource => ({ ...reader.contents(), compose, env: {}, profiles: [] })
+  // Most large folders hold code or data that a deploy does not send, so a trial translation tells which to read.
+  for (const way of compose.length > 1 ? ['out', 'in'] : ['out']) {
+    if (!reader.hasUnreadFolders()) break
+    const asProject = { origin: 'files', isLocal: false } as const
+    const source = { ...toSource(), profiles: ['*'] }
+    const { unread = [] } = adaptStack(source, 'stack', { [OVERRIDE_CHOICE]: { way } }, env, [], {
+      asProject,
+    })
+    for (const [path, which] of unread) await reader.readLargeFolder(path, which)
   }
+  return toSource()
 }
 
 const notComposeError = (name: string): AppError =>
@@ -104,8 +109,15 @@ const notComposeError = (name: string): AppError =>
 export async function readReferencedFiles(
   compose: readonly string[],
   reader: Pick<StackFileReader, 'readOptional' | 'textOf'>,
+  env: StackSource['env'] = {},
 ): Promise<void> {
   await reader.readOptional('.env', 'compose')
+  const dotEnv = { path: '.env', text: reader.textOf('.env') ?? '', encoding: 'utf8' } as const
+  const { lookup, substitute } = variablesOf(
+    { files: [dotEnv], compose: [...compose], env, profiles: [] },
+    { variables: { PWD: '.' } },
+  )
+  const expand = (text: string): string => substitute(text, lookup).text
   const queue = [...compose]
   const seen = new Set<string>()
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
@@ -115,10 +127,12 @@ export async function readReferencedFiles(
     if (text === null) continue
     // Paths in merged files are relative to the first file, and those in an included file to that file.
     const directory = joinRelative(compose.includes(next) ? (compose[0] ?? '') : next, '..')
-    const { files, compose: includedFiles, mounts } = findReferencedFiles(text)
+    const { files, compose: includedFiles, mounts } = findReferencedFiles(text, expand)
     for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
-    for (const each of [...mounts, ...findDockerfiles(text, mounts)])
-      await reader.readOptional(joinRelative(directory, each), 'mount')
+    const merged = compose.includes(next) ? compose.flatMap((path) => reader.textOf(path) ?? []) : [text]
+    for (const each of findBuildFiles(merged, expand))
+      await reader.readOptional(joinRelative(directory, each), 'build')
+    for (const each of mounts) await reader.readOptional(joinRelative(directory, each) || '.', 'mount')
     for (const each of includedFiles) {
       const includedPath = joinRelative(directory, each)
       if (yamlExtension.test(includedPath)) {
@@ -205,128 +219,6 @@ async function composeFileNotFoundError(directory: string, root: string): Promis
   })
 }
 
-/** Collects files and enforces the size limits. */
-class StackFileReader {
-  readonly #folder: string
-  readonly #root: string
-  readonly #index: GitIndex
-  readonly #signal: AbortSignal
-  readonly #files = new Map<string, StackFile>()
-  #bytes = 0
-
-  constructor(folder: string, root: string, index: GitIndex, signal: AbortSignal) {
-    this.#folder = folder
-    this.#root = root
-    this.#index = index
-    this.#signal = signal
-  }
-
-  files(): StackFile[] {
-    return [...this.#files.values()]
-  }
-
-  textOf(path: string): string | null {
-    const file = this.#files.get(path)
-    return file === undefined || file.encoding !== 'utf8' ? null : file.text
-  }
-
-  async readRequired(path: string): Promise<void> {
-    await this.readOptional(path, 'compose')
-    if (!this.#files.has(path))
-      throw invalidPathError(
-        `${path} in ${this.#folder} cannot be read.`,
-        'Check its permissions, or choose another file.',
-      )
-  }
-
-  /**
-   * Skips a file that is missing or outside the root folder. The Compose loader later reports it as missing.
-   * @param role `compose` throws if the file is outside the root folder. `mount` also accepts a folder, and
-   * skips content that is too large for a config.
-   */
-  async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
-    this.#signal.throwIfAborted()
-    if (this.#files.has(path)) return
-    const fullPath = await resolveLinks(join(this.#folder, path), this.#index)
-    if (fullPath === null) return
-    if (!isInsideFolder(this.#root, fullPath)) {
-      if (role !== 'compose') return
-      throw invalidPathError(
-        `${path} points outside ${this.#root}.`,
-        'Only files inside the folder are read. Copy the file into the folder and update the path that refers to it.',
-      )
-    }
-    const stats = await stat(fullPath)
-    if (stats.isDirectory()) {
-      if (role === 'mount') await this.#readMountedFolder(path, fullPath)
-      return
-    }
-    if (!stats.isFile()) return
-    if (role === 'mount' && stats.size > MAX_MOUNT_BYTES) return
-    if (stats.size > MAX_FILE_BYTES)
-      throw invalidPathError(`${path} is larger than ${formatPreciseBytes(MAX_FILE_BYTES)}.`, tooLargeHint)
-    await this.#read(path, fullPath)
-  }
-
-  async #readMountedFolder(path: string, fullPath: string): Promise<void> {
-    const all = await readdir(fullPath, { recursive: true, withFileTypes: true }).catch(() => [])
-    const entries = all.filter(
-      (each) => !isFileManagerFile(each.name) && !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`),
-    )
-    const files = entries.filter(
-      (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
-    )
-    if (files.length > MAX_MOUNT_FILES || entries.length > 10 * MAX_MOUNT_FILES) return
-    const sizes = await Promise.all(
-      files.map(async (each) => (await stat(join(each.parentPath, each.name))).size),
-    )
-    if (sizes.reduce((sum, size) => sum + size, 0) > MAX_MOUNT_BYTES) return
-    for (const each of files) {
-      const relativePath = relativePosixPath(fullPath, join(each.parentPath, each.name))
-      await this.readOptional(
-        path === '' ? relativePath : `${path.replace(/\/$/, '')}/${relativePath}`,
-        'file',
-      )
-    }
-  }
-
-  async #read(path: string, fullPath: string): Promise<void> {
-    const file = await open(fullPath, 'r').catch((cause: unknown) => {
-      throw invalidPathError(
-        `${path} in ${this.#folder} cannot be read.`,
-        'Check the file’s permissions.',
-        cause,
-      )
-    })
-    try {
-      const bytes = await file.readFile()
-      this.#bytes += bytes.length
-      if (this.#bytes > MAX_TOTAL_BYTES)
-        throw invalidPathError(
-          `The files total more than ${formatPreciseBytes(MAX_TOTAL_BYTES)}.`,
-          tooLargeHint,
-        )
-      if (this.#files.size >= MAX_FILES)
-        throw invalidPathError(`The stack has more than ${MAX_FILES} files.`, tooLargeHint)
-      this.#files.set(path, stackFileOf(path, bytes))
-    } finally {
-      await file.close()
-    }
-  }
-}
-
-/** Decodes UTF-8 files and UTF-16 YAML files as text. Any other content is encoded as base64. */
-export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
-  const utf16 = decodeUtf16Yaml(path, bytes)
-  if (utf16 !== null) return { path, text: utf16, encoding: 'utf8' }
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const text = buffer.toString('utf8')
-  const isText = !text.includes('\0') && Buffer.from(text, 'utf8').equals(buffer)
-  return isText
-    ? { path, text, encoding: 'utf8' }
-    : { path, text: buffer.toString('base64'), encoding: 'base64' }
-}
-
 /** The result may start with `..`. `readOptional` later checks that the path stays inside the root folder. */
 function joinRelative(directory: string, path: string): string {
   const parts = directory === '' ? [] : directory.split('/')
@@ -337,7 +229,3 @@ function joinRelative(directory: string, path: string): string {
   }
   return parts.join('/')
 }
-
-const tooLargeHint = 'Choose a folder that contains only one stack, or a single Compose file.'
-const invalidPathError = (message: string, hint: string, cause?: unknown): AppError =>
-  new AppError('input.invalid', message, { hint, field: 'path', cause })

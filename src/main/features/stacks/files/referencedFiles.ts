@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
-import { getPath, isRecord, textOf } from '../../../../shared/util/json.ts'
+import { getPath, isRecord, recordOf, textOf } from '../../../../shared/util/json.ts'
 
 export interface ReferencedFiles {
   /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */
@@ -14,8 +14,14 @@ export interface ReferencedFiles {
   readonly mounts: readonly string[]
 }
 
-/** Returns paths as written. Skips absolute paths and paths that contain variables other than PWD. Never throws. */
-export function findReferencedFiles(text: string): ReferencedFiles {
+/** Substitutes the variables in a text. */
+type Expand = (text: string) => string
+
+/**
+ * Returns paths as written. Skips absolute paths and paths that contain variables other than PWD. Never throws.
+ * @param expand applies to the sources of mounts
+ */
+export function findReferencedFiles(text: string, expand: Expand = String): ReferencedFiles {
   const files = new Set<string>()
   const compose = new Set<string>()
   const mounts = new Set<string>()
@@ -45,28 +51,30 @@ export function findReferencedFiles(text: string): ReferencedFiles {
     if (isRecord(service['credential_spec'])) add(files, service['credential_spec']['file'])
     for (const mount of toArray(service['volumes'])) {
       if (typeof mount === 'string') {
-        const source = mount.split(':', 1)[0] ?? ''
+        const source = expand(mount).split(':', 1)[0] ?? ''
         if (mount.includes(':') && source.startsWith('.')) add(mounts, source)
-      } else if (isRecord(mount) && mount['type'] === 'bind') add(mounts, mount['source'])
+      } else if (isRecord(mount) && mount['type'] === 'bind') add(mounts, expand(textOf(mount['source'])))
     }
   }
   return { files: [...files], compose: [...compose], mounts: [...mounts] }
 }
 
 /**
- * Returns the Dockerfiles that show whether an image contains the mounted files. Omits a Dockerfile in a mounted
- * folder, because a folder that is too large to read would then seem to have only that file.
+ * Returns the Dockerfiles and ignore files, which show what the built images contain.
+ * @param texts files that are merged, in order
  */
-export function findDockerfiles(text: string, mounts: readonly string[]): string[] {
-  const isMounted = (path: string) => mounts.some((mount) => !posix.relative(mount, path).startsWith('..'))
-  return (mounts.length === 0 ? [] : values(parseComposeRoot(text)['services'])).flatMap((service) => {
-    const build = getPath(service, 'build')
-    if (!build || !getPath(service, 'volumes')) return []
-    const path = posix.join(
-      textOf(isRecord(build) ? build['context'] : build),
-      textOf(getPath(build, 'dockerfile')) || 'Dockerfile',
-    )
-    return isMounted(path) || /^[/~]|[$:\0]/.test(path) ? [] : path
+export function findBuildFiles(texts: readonly string[], expand: Expand): string[] {
+  const builds = new Map<string, Record<string, unknown>>()
+  for (const text of texts)
+    for (const [name, service] of Object.entries(recordOf(parseComposeRoot(text)['services']))) {
+      const build = getPath(service, 'build')
+      if (build) builds.set(name, { ...builds.get(name), ...(isRecord(build) ? build : { context: build }) })
+    }
+  return [...builds.values()].flatMap((build) => {
+    const [context, dockerfile] = [textOf(build['context']), textOf(build['dockerfile']) || 'Dockerfile']
+    return [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore']
+      .map((name) => posix.join(expand(context), expand(name)))
+      .filter((path) => !/^[/~]|[$:\0]/.test(path))
   })
 }
 

@@ -24,14 +24,17 @@ interface TranslateOptions {
   readonly shares: readonly ShareProfile[]
   readonly isLocal: boolean
   readonly project?: RunningProject | undefined
+  /** The files of the stack's last revision. */
+  readonly deployed?: StackSource | undefined
 }
 
 export function translateProject(
   source: StackSource,
-  { stack, choices, env, shares, isLocal, project }: TranslateOptions,
+  { stack, choices, env, shares, isLocal, project, deployed }: TranslateOptions,
 ): AdaptResult {
   const origin = project ? 'conversion' : source.git ? 'git' : source.origin ? 'folder' : 'files'
-  const result = adaptStack(source, stack, choices, env, shares, { project, asProject: { origin, isLocal } })
+  const options = { project, deployed, asProject: { origin, isLocal } } as const
+  const { unread: _, ...result } = adaptStack(source, stack, choices, env, shares, options)
   if (source.git === undefined) return result
   // Otherwise, the translation would count as an edit once the commit no longer exists.
   const git = { ...source.git, composeDigest: digestComposeFiles(result.source) }
@@ -54,6 +57,7 @@ export function createTranslator(
     env,
     shares: shares.list(),
     isLocal: record.local,
+    deployed: source,
   }
   return (committed) => {
     const translated = translateProject({ ...committed, profiles: source.profiles }, options).source

@@ -1,7 +1,11 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { sampleNode } from '../../../../testing/shared/samples.ts'
-import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import type { MountListing, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
+import { digestFiles } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { DesiredService } from './pendingPlans.ts'
+import type { LiveService } from './readLiveSwarm.ts'
 import { planVolumeFiles } from './planVolumeFiles.ts'
 
 const nodes = ['node1', 'node2'].map((hostname) => sampleNode({ id: `id-${hostname}`, hostname }))
@@ -75,15 +79,8 @@ test('warns if a volume will start without its files', () => {
 })
 
 test('warns if a project’s folder has changed since it was copied', () => {
-  const record = { path: 'compose.yml', text: 'x-swarmdeck: { origin: folder }', encoding: 'utf8' as const }
   const plan = (verb: PlanItem['verb'], folder: typeof files, volumes: VolumesByNode) =>
-    planVolumeFiles(
-      [item(verb)],
-      [web],
-      { files: [record, ...folder], compose: [record.path] },
-      nodes,
-      volumes,
-    )
+    planVolumeFiles([item(verb)], [web], project(folder), nodes, volumes)
   const folderDigest = plan('create', files, seen).fills[0]?.volume.labels['swarmdeck.folder-digest']
   const volume = { name: 'shop_site', stack: 'shop', options: {}, passwordMark: '' }
   const codes = (folder: typeof files, found: FoundVolume = { ...volume, folderDigest }) =>
@@ -91,5 +88,102 @@ test('warns if a project’s folder has changed since it was copied', () => {
 
   const changed = [...files, file('site/new.html')]
   expect(codes(changed)).toEqual(['plan.volumeStale'])
-  expect([codes(files), codes([]), codes(changed, volume)]).toEqual([[], [], []])
+  expect(codes(files, volume), 'the volume started empty').toEqual(['plan.volumeStale'])
+  expect([codes(files), codes([])]).toEqual([[], []])
+})
+
+const record = { path: 'compose.yml', text: 'x-swarmdeck: { origin: folder }', encoding: 'utf8' as const }
+const project = (folder: typeof files, listing?: Partial<MountListing>) => ({
+  files: [record, ...folder],
+  compose: [record.path],
+  ...(listing && {
+    listings: { site: { tracked: [], untracked: [], skippedLinks: [], read: 'all' as const, ...listing } },
+  }),
+})
+
+test('sends only the tracked files of a writable folder, and says so', () => {
+  const plan = (tracked: string[]) =>
+    planVolumeFiles(
+      [item('create')],
+      [web],
+      project([...tracked, 'site/local.db'].map(file), { tracked, untracked: ['site/local.db'] }),
+      nodes,
+      seen,
+    )
+  expect(plan(['site/seed.txt']).fills).toMatchObject([{ files: [{ path: 'seed.txt' }] }])
+  expect(plan(['site/.gitkeep']).fills).toEqual([])
+  expect(plan(['site/cache/.gitignore']).fills).toMatchObject([{ files: [{ path: 'cache/.gitignore' }] }])
+  expect(plan([]).findings).toMatchObject([{ message: expect.stringContaining('such as site/local.db') }])
+})
+
+describe('a read-only copy of a folder', () => {
+  const name = `shop_site_${digestFiles(files.slice(0, 1))}`
+  const copyMount = { ...mount, Source: name, ReadOnly: true }
+  const filled = { name, stack: 'shop', options: {}, passwordMark: '', folderDigest: 'digest' }
+  const serviceWith = (Mounts: MountSpec[], more = {}): DesiredService => ({
+    ...web,
+    spec: {
+      Name: 'shop_web',
+      ...more,
+      TaskTemplate: { ContainerSpec: { Mounts }, RestartPolicy: { Condition: 'none' } },
+    },
+  })
+  const starting = serviceWith([copyMount])
+  const running = { ...starting, changes: false, live: { spec: starting.spec } as LiveService }
+  const onFirstNode = new Map([
+    ['id-node1', [filled]],
+    ['id-node2', []],
+  ])
+  function plan(services: DesiredService[], folder: typeof files, volumes: VolumesByNode) {
+    const { fills, findings } = planVolumeFiles(
+      [{ ...item('leave'), name }],
+      services,
+      project(folder),
+      nodes,
+      volumes,
+    )
+    return {
+      fills,
+      nodes: fills.map(({ node }) => node.hostname),
+      findings: findings.map(({ severity, code }) => `${severity} ${code}`),
+    }
+  }
+
+  test('is filled again until a service uses it, and then only on a node that lacks it', () => {
+    expect(plan([starting], files, onFirstNode)).toMatchObject({ nodes: ['node1', 'node2'], findings: [] })
+    expect(plan([running], files, onFirstNode)).toMatchObject({ nodes: ['node2'], findings: [] })
+    expect(plan([starting], files, seen).fills[0]?.volume.labels).toMatchObject({
+      'swarmdeck.folder-copy': 'true',
+    })
+  })
+
+  test('gets the folders of the mounts inside it', () => {
+    const nested = serviceWith([copyMount, { Type: 'volume', Source: 'uploads', Target: '/site/uploads' }])
+    expect(plan([nested], files, seen).fills[0]?.mountPoints).toEqual(['uploads'])
+  })
+
+  test('blocks a rollback if no node has it', () => {
+    expect(plan([starting], [], seen).findings).toEqual(['error plan.volumeEmpty'])
+    expect(plan([starting], [], onFirstNode).findings).toEqual(['warning plan.volumeEmpty'])
+    expect(plan([running], [], seen).findings).toEqual([])
+  })
+
+  test('blocks a migration that could start on an unreachable node', () => {
+    const labels = { 'com.docker.stack.namespace': 'shop', 'swarmdeck.run-once': 'true' }
+    const migration = serviceWith([copyMount], { Labels: labels, Mode: { Replicated: {} } })
+    const app = {
+      ...serviceWith([], { Name: 'shop_app', Labels: { ...labels, 'swarmdeck.after': 'web:completed' } }),
+      name: 'shop_app',
+    }
+    const reachable = new Map([['id-node1', []]])
+    expect(plan([migration, app], files, reachable).findings).toEqual(['error plan.volumeEmpty'])
+    expect(plan([starting], files, reachable).findings).toEqual(['warning plan.volumeEmpty'])
+    expect(plan([migration, app], files, seen).findings).toEqual([])
+  })
+
+  test('cannot be mounted writable', () => {
+    expect(plan([serviceWith([{ ...copyMount, ReadOnly: false }])], files, seen).findings).toEqual([
+      'error plan.volumeIsCopy',
+    ])
+  })
 })

@@ -9,7 +9,7 @@ import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
 import { modeForContent } from '../../../core/platform/fileModes.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
-import { createVolume, type VolumeSpec } from './volumeApi.ts'
+import { createVolume, removeVolume, type VolumeSpec } from './volumeApi.ts'
 
 export interface FillVolumeOptions {
   readonly volume: VolumeSpec
@@ -19,6 +19,8 @@ export interface FillVolumeOptions {
   readonly owner: { readonly uid: number; readonly gid: number }
   /** Paths are relative to the volume. */
   readonly files: readonly StackFile[]
+  /** Empty folders to create, for mounts inside the volume. */
+  readonly mountPoints: readonly string[]
 }
 
 const CLEANUP_TIMEOUT_MS = 20_000
@@ -29,12 +31,28 @@ const CLEANUP_TIMEOUT_MS = 20_000
  */
 export async function createVolumeWithFiles(
   engine: Engine,
-  { volume, image, target, owner, files }: FillVolumeOptions,
+  options: FillVolumeOptions,
+  registryAuth: RegistryAuthProvider,
+  signal: AbortSignal,
+): Promise<void> {
+  const isNew = await createVolume(engine, options.volume, signal)
+  try {
+    await upload(engine, options, registryAuth, signal)
+  } catch (error) {
+    // The next deploy would take the incomplete volume for data, and never fill it.
+    if (isNew)
+      await removeVolume(engine, options.volume.name, false, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
+    throw error
+  }
+}
+
+async function upload(
+  engine: Engine,
+  { volume, image, target, owner, files, mountPoints }: FillVolumeOptions,
   registryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
   const subject = `volume ${volume.name}`
-  await createVolume(engine, volume, signal)
   const body = {
     Image: image,
     Cmd: ['true'],
@@ -47,7 +65,8 @@ export async function createVolumeWithFiles(
       const bytes = Buffer.from(text, encoding)
       return { ...createFileEntry(path, bytes, modeForContent(bytes)), owner, mtime: new Date() }
     })
-    const archive = Readable.from(createTarStream(entries))
+    const folders = mountPoints.map((path) => ({ path, mode: 0o755, content: { kind: 'folder' } as const }))
+    const archive = Readable.from(createTarStream([...folders, ...entries]))
     await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
   } catch (error) {
     throw toAppError(error, subject)

@@ -1,8 +1,13 @@
 // Tells what a service's built image contains, from its Dockerfile and ignore file.
 import { posix } from 'node:path'
+import { BASE_IMAGE_LABEL } from '../../../../../shared/databases/baseImage.ts'
+import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
+import { ensureMap } from '../../../../../shared/yaml/yamlNodes.ts'
+import { readDockerignore } from '../../dockerignore.ts'
 import { readDockerfileStages, type DockerfileStages } from '../../dockerfileStages.ts'
 import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'
-import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { expandPath, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
+import { setAssignment } from './assignments.ts'
 
 /** Returns the service's build context relative to the project root, or undefined if it is not built. */
 export function buildContextOf(context: RuleContext): string | undefined {
@@ -24,4 +29,29 @@ export function readStages(context: RuleContext): DockerfileStages | null {
     return value === undefined ? [] : [[name, value] as const]
   })
   return text === null ? null : readDockerfileStages(text, expand(build.target), Object.fromEntries(args))
+}
+
+/** Returns a function that tells whether the build ignores a path of its context. */
+export function readIgnoreRules(context: RuleContext): (path: string) => boolean {
+  const { context: folder = '.', dockerfile = '' } = context.stack.builds.get(context.service ?? '') ?? {}
+  const read = (name: string) => readReferencedFile(context, expandPath(context, posix.join(folder, name)))
+  return readDockerignore(read(`${dockerfile}.dockerignore`) ?? read('.dockerignore') ?? '')
+}
+
+/** The image that tells which program the service runs. A conversion keeps the image that is running. */
+export const baseImageOf = (context: RuleContext): string =>
+  (context.stack.project ? undefined : readStages(context)?.baseImage) ?? imageOf(context)
+
+export function labelBuiltDatabase(context: RuleContext): void {
+  const image = readStages(context)?.baseImage ?? ''
+  if (image.includes('$') || !isDatabaseImage({ image, labels: {} })) return
+  context.propose({
+    key: 'deploy',
+    idSuffix: 'baseImage',
+    effect: 'changed',
+    title: `The service counts as a database, because it is built from ${image}`,
+    reason: 'Backups and the checks before a change treat databases differently.',
+    switchable: false,
+  })
+  setAssignment(ensureMap(context.node, 'deploy'), 'labels', BASE_IMAGE_LABEL, image)
 }

@@ -12,9 +12,10 @@ import {
   textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { parseGoDuration } from '../../load/units.ts'
 import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { isOnNodeNetwork } from './networking.ts'
-import { containersOf } from './runningProject.ts'
+import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 
 const START_PERIOD_MINUTES = 2
 /** An app with data can take much longer to start, especially after a reboot. */
@@ -31,14 +32,20 @@ export function adaptHealthCheck(context: RuleContext, isAwaited: boolean): void
     )
   const checks = containersOf(context).flatMap(({ healthCheck }) => healthCheck ?? [])
   const [running] = checks
+  // A project that takes over a conversion keeps its start period, which may be for the image's own check.
+  const wasExtended = convertedDefinitionsOf(context).some(
+    (node) => textIn(mapIn(node, 'healthcheck'), 'start_period') === `${CONVERTED_START_PERIOD_MINUTES}m`,
+  )
   const test = read('test').length > 0 ? read('test') : (running?.test ?? [])
-  if (test.length === 0 || test[0] === 'NONE' || read('disable')[0] === 'true') return
+  if ((test.length === 0 && !wasExtended) || test[0] === 'NONE' || read('disable')[0] === 'true') return
   if (checks.some(({ isFailing }) => isFailing)) return disableCheck(owner)
 
-  const minutes = running ? CONVERTED_START_PERIOD_MINUTES : START_PERIOD_MINUTES
-  const isTooShort = running
-    ? running.startPeriodNs < minutes * NS_PER_MINUTE
-    : !isAwaited && read('start_period').length === 0
+  const minutes = running || wasExtended ? CONVERTED_START_PERIOD_MINUTES : START_PERIOD_MINUTES
+  const startPeriodNs = running?.startPeriodNs ?? parseGoDuration(read('start_period')[0] ?? '0s') ?? 0
+  const isTooShort =
+    running || wasExtended
+      ? startPeriodNs < minutes * NS_PER_MINUTE
+      : !isAwaited && read('start_period').length === 0
   const title = `The health check gets a start period of ${minutes}m`
   if (isTooShort && propose(owner, 'start_period', title, 'Swarm stops a task that starts too slowly.'))
     setKey(ensureMap(owner.node, 'healthcheck'), 'start_period', plainScalar(`${minutes}m`))
@@ -83,6 +90,11 @@ function resolveOwnNames(context: RuleContext, test: readonly string[]): void {
   )
   // A script or the app itself may use the name too. Replicas keep their distinct hostnames.
   if (names.size === 0 && containers.length === 1 && read('hostname') === '') names.add(service)
+  if (
+    read('hostname') === '' &&
+    convertedDefinitionsOf(context).some((node) => textIn(node, 'hostname') === service)
+  )
+    names.add(service)
   const reason = 'Swarm resolves this name only after the health check has passed.'
   for (const name of names) {
     if (read('hostname') === '') {

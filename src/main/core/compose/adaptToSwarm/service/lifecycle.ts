@@ -10,7 +10,7 @@ import {
   ensureMap,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { containersOf } from './runningProject.ts'
+import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 import { keepRunningSettings } from './runningSettings.ts'
 import { readDependencies } from './startOrder.ts'
 
@@ -97,10 +97,20 @@ export function proposeRestartPolicy(context: RuleContext): void {
   const { node, service, stack, file } = context
   if (definitionsOf(context)[0] !== context || definitionsOf(context).some(hasPolicy)) return
   const isOneOff = stack.runOnce.has(service ?? '')
+  const mayBeSetup =
+    stack.asProject !== undefined &&
+    !definitionsOf(context).some((each) => hasKey(each.node, 'ports') || hasKey(each.node, 'healthcheck')) &&
+    definitionsOf(context).some((each) => hasKey(each.node, 'command') || hasKey(each.node, 'entrypoint'))
+  const hasFinished =
+    containersOf(context).some((each) => each.hasFinished) ||
+    convertedDefinitionsOf(context).some(
+      (each) => textIn(mapIn(each, 'deploy', 'restart_policy'), 'condition') === 'on-failure',
+    )
   const { way } = context.propose({
     key: 'deploy',
     idSuffix: 'deploy.restart_policy',
-    effect: 'changed',
+    // A command without a port or a health check may be a setup task, which would repeat its work.
+    effect: mayBeSetup && !isOneOff ? 'asked' : 'changed',
     title: (choice) =>
       choice.way === 'once'
         ? 'The restart policy becomes “on-failure”, so the service is not restarted after it succeeds'
@@ -113,7 +123,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
       { id: 'keep', label: 'Keep it running' },
       { id: 'once', label: 'Run it once (for setup tasks)' },
     ],
-    way: isOneOff || containersOf(context).some(({ hasFinished }) => hasFinished) ? 'once' : 'keep',
+    way: isOneOff || hasFinished ? 'once' : 'keep',
     noOpOption: 'keep',
     // Use the last key's position, so that this proposal is listed after the service's other changes.
     at: node.items.findLast(({ key }) => file.locate(key) !== null)?.key,

@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto'
 import { isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
-import { hasDriveLetter } from '../../load/paths.ts'
 import { expandVariables, type RuleContext, definitionsOf } from '../ruleContext.ts'
 import {
   dropKey,
@@ -22,7 +21,7 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { splitMount, targetOf, resolveMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
-import { adaptRelativeBind } from './relativeBind.ts'
+import { adaptRelativeBind, isProjectPath } from './relativeBind.ts'
 
 export function adaptMounts(context: RuleContext): void {
   adaptVolumeDriver(context)
@@ -55,9 +54,6 @@ export function adaptMounts(context: RuleContext): void {
   adaptDockerSocket(context)
 }
 
-const isRelative = (source: string): boolean =>
-  source === '.' || source === '..' || /^\.{1,2}\//.test(source) || source.startsWith('~')
-
 function adaptMount(context: RuleContext, item: unknown): readonly unknown[] {
   const type = isMap(item) ? expandVariables(context, textIn(item, 'type') ?? '') : null
   if (type !== null && !['bind', 'volume', 'tmpfs', 'npipe', 'cluster'].includes(type)) {
@@ -76,10 +72,7 @@ function adaptMount(context: RuleContext, item: unknown): readonly unknown[] {
   const isSizeConverted = isMap(item) ? adaptTmpfsSize(context, item) : false
   if (isSizeConverted) return [item]
   const mount = resolveMount(context, item)
-  if (mount === null) return [item]
-  // A Windows container has a Windows target, and its node may have the folder.
-  const isDesktopFolder = hasDriveLetter(mount.source) && mount.target.startsWith('/')
-  return isRelative(mount.source) || isDesktopFolder ? adaptRelativeBind(context, item, mount) : [item]
+  return mount !== null && isProjectPath(mount) ? adaptRelativeBind(context, item, mount) : [item]
 }
 
 /** Converts a size such as `64m` to bytes, as stack files require. Returns true if the size was converted. */

@@ -317,14 +317,14 @@ export const isOnNodeNetwork = (context: RuleContext): boolean =>
   networksOf(context.node).some((name) => ['node_host', 'node_none'].includes(name)) ||
   ['host', 'none'].includes(getNetworkMode(context))
 
-function networksOf(node: YAMLMap): readonly string[] {
+export function networksOf(node: YAMLMap): readonly string[] {
   const value = valueOf(node, 'networks')
   if (isMap(value)) return value.items.map(({ key }) => keyOf(key))
   return isSeq(value) ? value.items.map((item) => textOf(item) ?? '') : []
 }
 
 /** Adds the alias on every network that the service uses in any file. Falls back to the default network. */
-function addAlias(context: RuleContext, alias: string): void {
+export function addAlias(context: RuleContext, alias: string): void {
   const definitions = definitionsOf(context)
   const names = new Set(definitions.flatMap(({ node }) => networksOf(node)))
   if (names.size === 0) {

@@ -5,7 +5,7 @@ import {
   isDatabaseImage,
   isDatabasePort,
 } from '../../../../../shared/databases/databasePorts.ts'
-import { definitionsOf, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
+import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   ensureMap,
@@ -23,6 +23,8 @@ import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
 import { isLoopbackAddress, isWildcardAddress } from '../../../../../shared/network/portRelay.ts'
 import type { ComposePort } from '../../composeFile.ts'
 import { parsePorts } from '../../load/serviceAttachments.ts'
+import { baseImageOf } from './builtImage.ts'
+import { isConvertedPort } from './convertedPorts.ts'
 
 /** The relay's configuration must fit in an environment variable. */
 const MAX_RELAYED_RANGE = 100
@@ -91,7 +93,7 @@ export function relay({ stack, service }: RuleContext, { address, ports }: Bindi
 /** Returns the adapted port, or an empty list if it is removed. */
 export function adaptPort(context: RuleContext, item: unknown): readonly unknown[] {
   // See `keepRunningPorts`.
-  if (context.stack.project) return [item]
+  if (context.stack.project || isConvertedPort(context, readBinding(context, item))) return [item]
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
     if (hasKey(item, 'host_ip')) {
@@ -161,7 +163,7 @@ function splitPort(context: RuleContext, text: string): readonly string[] {
 function isDatabaseTarget(context: RuleContext, target: string): boolean {
   if (context.stack.keepsDatabasePorts) return false
   const port = parseInt(expandVariables(context, target).split(colon).at(-1) ?? '', 10)
-  return isDatabasePort({ image: imageOf(context), labels: {} }, port)
+  return isDatabasePort({ image: baseImageOf(context), labels: {} }, port)
 }
 
 /** If the port is a database port, proposes to stop publishing it. Returns true if the port is removed. */
@@ -249,7 +251,7 @@ export function adaptEndpoints(services: readonly RuleContext[]): void {
 }
 
 function proposeDnsrr(context: RuleContext): void {
-  const image = imageOf(context)
+  const image = baseImageOf(context)
   if (!isDatabaseImage({ image, labels: {} }) && !BROKER_IMAGES.test(image)) return
   if (definitionsOf(context).some(({ node }) => hasKey(mapIn(node, 'deploy'), 'endpoint_mode'))) return
   const { on } = context.propose({

@@ -1,3 +1,4 @@
+import { posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
 import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
@@ -24,7 +25,13 @@ describe('source code that is mounted into a service with a build section', () =
     ['build: .', './src:/code/src'],
     ['build: "${PWD}/data"', '$PWD/data:/app'],
   ])('is removed because it would hide the files of future images: %s, %s', (build, mount) => {
-    const { told: adaptation, uses } = adaptMount(build, mount, { 'frontend/src/a.js': 'a' })
+    const { told: adaptation, uses } = adaptMount(build, mount, {
+      ...Object.fromEntries(
+        ['.', 'frontend', 'data'].map((each) => [posix.join(each, 'Dockerfile'), 'FROM node\nCOPY . .']),
+      ),
+      'frontend/src/a.js': 'a',
+      'src/a.js': 'a',
+    })
     expect(adaptation).toMatchObject({
       way: 'out',
       title: expect.stringMatching(/ is no longer mounted because its content is in the image$/),
@@ -58,7 +65,7 @@ describe('source code that is mounted into a service with a build section', () =
   })
 })
 
-describe('a private key', () => {
+describe('a file with credentials', () => {
   /** The test's YAML 1.2 parser reads 0400 as decimal 400. Docker reads it as octal. */
   const mode = 400
   const pem = (label: string): string => `-----BEGIN ${label}-----\nx\n-----END ${label}-----\n`
@@ -68,8 +75,9 @@ describe('a private key', () => {
     ['a.pem', pem('EC PRIVATE KEY')],
     ['a.p12', 'x'],
     ['a.pfx', 'x'],
-    ['id_ed25519', pem('OPENSSH PRIVATE KEY')],
-  ])('becomes a secret at the same path, readable only by its owner: %s', (name, text) => {
+    ['init.sql', "CREATE USER app WITH PASSWORD 'app';"],
+    ['laravel.env', '# Keys\nAPP_KEY=base64:abc\nSTRIPE_KEY=abc\n'],
+  ])('becomes a secret at the same path, which any user of the image can read: %s', (name, text) => {
     const {
       told: adaptation,
       uses,
@@ -77,8 +85,22 @@ describe('a private key', () => {
     } = adaptMount('image: web', `./${name}:/run/${name}`, { [name]: text })
     const source = name.replace('.', '_')
     expect(adaptation?.title).toBe(`./${name} becomes a secret`)
-    expect(uses).toEqual({ secrets: [{ source, target: `/run/${name}`, mode }] })
+    expect(uses).toEqual({ secrets: [{ source, target: `/run/${name}` }] })
     expect(data.secrets).toEqual({ [source]: { file: `./${name}` } })
+  })
+
+  it.each([
+    ['id_ed25519', pem('OPENSSH PRIVATE KEY'), { uid: '65534' }],
+    ['.pgpass', 'db:5432:*:app:x\npassword=x', { mode }],
+    ['start.sh', '#!/bin/sh\napp --password=hunter2', { mode: 555 }],
+  ])('stays usable by the program that checks its mode: %s', (name, text, access) => {
+    const { uses } = adaptMount('image: web, user: root', `./${name}:/run/${name}:ro`, { [name]: text })
+    expect(uses.secrets).toEqual([{ source: expect.any(String), target: `/run/${name}`, ...access }])
+  })
+
+  it('is not an env file without credentials', () => {
+    const { uses } = adaptMount('image: web', './a.env:/.env:ro', { 'a.env': 'DEBUG=1\nUSE_TOKEN=true\n' })
+    expect(uses.configs).toHaveLength(1)
   })
 
   it('is owned by the service’s user, while certificates in the same folder become configs', () => {

@@ -27,8 +27,10 @@ import {
   relayOption,
   type Binding,
 } from './ports.ts'
+import { isConvertedPort, listConvertedPorts } from './convertedPorts.ts'
 import { setAssignment } from './assignments.ts'
 
+/** In a project that took over a conversion, `adaptPort` has translated the ports that are new since then. */
 export function keepRunningPorts(service: RuleContext): void {
   const definitions = definitionsOf(service)
   const last = definitions.at(-1) ?? service
@@ -38,7 +40,7 @@ export function keepRunningPorts(service: RuleContext): void {
     for (const item of seqIn(context.node, 'ports')?.items ?? []) {
       const written = readBinding(context, item)
       // The loader reports an invalid port.
-      if (written === null) {
+      if (written === null || !(service.stack.project || isConvertedPort(context, written))) {
         adapted.items.push(item)
         continue
       }
@@ -69,12 +71,13 @@ const isPool = ({ ports: [first, second] }: Binding): boolean => first?.target =
  * Takes the port that Compose picked from a range, or at random for the relay. A random public port stays random,
  * because another container can get its number after a reboot.
  */
-function withRunningPort({ stack, service }: RuleContext, binding: Binding): Binding {
+function withRunningPort(context: RuleContext, binding: Binding): Binding {
+  const { stack, service } = context
   const { address, ports } = binding
   const containers = stack.project?.services.filter(({ name }) => name === service) ?? []
-  const running = containers
-    .flatMap((each) => each.ports ?? [])
-    .filter((each) => (address === '' ? isWildcardAddress(each.address) : each.address === address))
+  const running = [...containers.flatMap((each) => each.ports ?? []), ...listConvertedPorts(context)].filter(
+    (each) => (address === '' ? isWildcardAddress(each.address) : each.address === address),
+  )
   const used = ports.flatMap((port) =>
     running
       .filter(({ target, protocol }) => target === port.target && protocol === port.protocol)
@@ -88,7 +91,7 @@ function withRunningPort({ stack, service }: RuleContext, binding: Binding): Bin
 
 function proposeBinding(context: RuleContext, item: unknown, binding: Binding): string | null {
   const { address, text } = binding
-  const hostname = context.stack.project?.hostname
+  const hostname = context.stack.project?.hostname ?? 'its node'
   const [option, outcome, reason] = canRelay(binding)
     ? [
         relayOption(address),

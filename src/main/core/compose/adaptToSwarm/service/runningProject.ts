@@ -21,6 +21,10 @@ import { addConstraint } from './placement.ts'
 export const containersOf = ({ stack, service }: RuleContext) =>
   stack.project?.services.filter(({ name }) => name === service) ?? []
 
+/** The service's definitions in the last revision, if the project took over a conversion. */
+export const convertedDefinitionsOf = ({ stack: { deployed }, service }: RuleContext) =>
+  (deployed?.isConverted ? deployed.services.get(service ?? '') : undefined) ?? []
+
 export function keepRunningProject(context: RuleContext): void {
   const { project } = context.stack
   if (project === undefined) return

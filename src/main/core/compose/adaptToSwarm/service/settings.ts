@@ -125,10 +125,18 @@ function adaptPlatform(context: RuleContext): void {
 function adaptLabels(context: RuleContext): void {
   inlineLabelFile(context)
   // A running project's proxy reads container labels, and may serve other projects too.
-  if (context.stack.project !== undefined) return
+  if (context.stack.project !== undefined || keepsContainerLabels(context)) return
   moveProxyLabels(context)
   adaptTraefikProvider(context)
 }
+
+/** True for a conversion that a project took over, until its proxy labels are moved to the services. */
+const keepsContainerLabels = ({ stack: { deployed } }: RuleContext): boolean =>
+  deployed?.isConverted === true &&
+  ![...deployed.services.values()].flat().some((node) => {
+    const labels = valueOf(mapIn(node, 'deploy'), 'labels')
+    return (isSeq(labels) || isMap(labels)) && [...labels.items].some(isProxyLabel)
+  })
 
 function inlineLabelFile(context: RuleContext): void {
   const { node, stack } = context

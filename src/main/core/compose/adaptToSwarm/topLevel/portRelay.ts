@@ -50,7 +50,9 @@ stream {
 `
 
 export function addPortRelay(stack: AdaptContext): void {
-  const { main, project } = stack
+  const { main, project, deployed } = stack
+  // An adopted conversion's relay stays on its node, which may be the only one with the address.
+  const constraint = project?.constraint ?? (deployed?.isConverted ? deployed.pinOf('port-relay') : undefined)
   const ports = [...new Map(stack.relayedPorts.map((port) => [formatListener(port), port])).values()]
   if (ports.length === 0) return
   const add = (kind: Parameters<typeof uniqueName>[1], preferred: string, value: object): string => {
@@ -80,7 +82,7 @@ export function addPortRelay(stack: AdaptContext): void {
       endpoint_mode: 'dnsrr',
       labels,
       update_config: { order: 'stop-first' },
-      ...(project && { placement: { constraints: [project.constraint] } }),
+      ...(constraint && { placement: { constraints: [constraint] } }),
     },
   })
   const inner = toService(

@@ -1,6 +1,7 @@
 // The rules for a project as a whole: its override file, its registry and its record.
 import { Pair, YAMLMap, type Node } from 'yaml'
 import {
+  NAMED_OVERRIDE_CHOICE,
   OVERRIDE_CHOICE,
   PROJECT_KEY,
   REGISTRY_CHOICE,
@@ -12,7 +13,9 @@ import type { RuleContext } from '../ruleContext.ts'
 
 /** Compose reads an override file without being asked. It is usually for development, and can publish admin tools. */
 export function adaptOverride(top: RuleContext): void {
-  const { compose, asProject, project } = top.stack
+  const { compose, asProject, project, choices } = top.stack
+  if (choices[NAMED_OVERRIDE_CHOICE]?.on) return
+  delete choices[NAMED_OVERRIDE_CHOICE]
   const [main = '', override = ''] = compose
   if (project || compose.length !== 2 || !/(^|\/)(docker-)?compose\.ya?ml$/.test(main)) return
   if (!/(^|\/)(docker-)?compose\.override\.ya?ml$/.test(override)) return

@@ -1,0 +1,258 @@
+// Tests what a project's bind mounts become on servers, in the first deploy and in later ones.
+import { describe, expect, it } from 'vitest'
+import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
+import type { AdaptChoices, MountListing, StackSource } from '../../../../../shared/model/swarm/stack.ts'
+import { sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { loadStack } from '../../loadStack.ts'
+import { adaptStack } from '../adaptStack.ts'
+
+type Files = Readonly<Record<string, string>>
+interface Options {
+  readonly listings?: Readonly<Record<string, Partial<MountListing>>>
+  readonly choices?: AdaptChoices
+  readonly deployed?: StackSource
+}
+
+function translate(
+  services: string[],
+  files: Files = {},
+  { listings = {}, choices = {}, deployed }: Options = {},
+) {
+  const text = `services:\n${services.map((line) => `  ${line}\n`).join('')}`
+  const defaults = { tracked: [], untracked: [], skippedLinks: [], read: 'all' as const }
+  const project = {
+    ...sourceOf({ 'compose.yml': text, Dockerfile: 'FROM python\nWORKDIR /app\nCOPY . .', ...files }),
+    listings: Object.fromEntries(
+      Object.entries(listings).map(([path, each]) => [path, { ...defaults, ...each }]),
+    ),
+  }
+  const asProject = { origin: 'folder', isLocal: false } as const
+  const { source, adaptations } = adaptStack(project, 'shop', choices, {}, [], { asProject, deployed })
+  const { file } = loadStack(source)
+  const record = readProjectRecord(source) ?? expect.fail('no record')
+  const mounts = (file?.services ?? []).map(({ name, volumes = [], configs = [] }) => [
+    name,
+    [
+      ...volumes.map(
+        (each) => `${each.source?.replace(/_[0-9a-f]{8}$/, '_DIGEST')}${each.read_only ? ':ro' : ''}`,
+      ),
+      ...configs.map(({ target }) => `config ${target}`),
+    ].join(),
+  ])
+  const notes = record.notes.map(({ code }) => code)
+  return { source, file, record, adaptations, notes, mounts: Object.fromEntries(mounts) }
+}
+
+const web = (...mounts: string[]) => `web: { build: ., volumes: ${JSON.stringify(mounts)} }`
+const other = (name: string, mount: string) => `${name}: { image: nginx, volumes: ["${mount}"] }`
+const many = (folder: string, count: number): Files =>
+  Object.fromEntries(
+    Array.from({ length: count }, (_, index) => [`${folder}/${index}.sql`, `SELECT ${index}`]),
+  )
+
+describe('a folder below COPY . .', () => {
+  it.each<[string, string, Files, Options?]>([
+    ['is missing', 'db', {}],
+    ['has only placeholders', 'db', { 'db/.gitignore': '*', 'db/README.md': 'Data' }],
+    ['is ignored', 'notes', { 'notes/a.txt': 'a', '.dockerignore': 'notes' }],
+    [
+      'is ignored for this Dockerfile',
+      'notes',
+      { 'notes/a.txt': 'a', 'Dockerfile.dockerignore': '**/*.txt' },
+    ],
+    [
+      'has only untracked files',
+      'notes',
+      { 'notes/a.txt': 'a' },
+      { listings: { notes: { untracked: ['notes/a.txt'] } } },
+    ],
+    [
+      'has a database file',
+      'db',
+      { 'db/schema.py': 'a' },
+      { listings: { db: { tracked: ['db/schema.py'], untracked: ['db/app.sqlite3'] } } },
+    ],
+    ['has the name of a data folder', 'instance', { 'instance/config.py': 'a' }],
+    [
+      'only a stage outside the target copies',
+      'vote',
+      { 'vote/app.py': 'a', Dockerfile: 'FROM a AS final\nCOPY . .\nFROM a AS dev' },
+    ],
+  ])('becomes a volume if it %s', (_, folder, files, options) => {
+    const { mounts, record } = translate([web(`./${folder}:/app/${folder}`)], files, options)
+    expect(mounts).toEqual({ web: folder })
+    expect(record.leftOut).toEqual({})
+  })
+
+  it.each<[string, string, Files]>([
+    ['has code', './db:/app/db', { 'db/models.py': 'a' }],
+    ['is the whole context', '.:/app', { 'tests/sample.db': 'a' }],
+    ['is what the build creates', './node_modules:/app/node_modules', {}],
+  ])('is left out and guarded if it %s', (_, mount, files) => {
+    const { mounts, record } = translate([web(mount)], files)
+    expect(mounts).toEqual({ web: '' })
+    expect(record.leftOut).toEqual({ web: [mount.split(':')[1]] })
+  })
+
+  it('is left out if its database file has a mount of its own', () => {
+    expect(translate([web('.:/app', './data:/app/data')], { 'data/app.db': 'a' }).mounts).toEqual({
+      web: 'data',
+    })
+  })
+
+  it('gets a warning if a database file keeps the code in a volume', () => {
+    expect(translate([web('.:/app')], { 'db.sqlite3': 'a' })).toMatchObject({
+      mounts: { web: 'data' },
+      notes: ['codeHidden'],
+    })
+  })
+})
+
+describe('services that mount the same folder', () => {
+  const [writer, reader] = [web('./static:/app/static'), other('proxy', './static:/www:ro')]
+
+  it.each([
+    [writer, reader],
+    [reader, writer],
+  ])('share one volume, also if one only reads it', (...services) => {
+    expect(translate(services).mounts).toEqual({ web: 'static', proxy: 'static:ro' })
+    expect(translate(services, many('static', 21)).mounts).toEqual({ web: 'static', proxy: 'static:ro' })
+    const ignored = { 'static/a.css': 'a', '.dockerignore': 'static' }
+    expect(translate(services, ignored).mounts).toEqual({ web: 'static', proxy: 'static:ro' })
+  })
+
+  it('both get the current files if the image has them and they fit into configs', () => {
+    expect(translate([writer, reader], { 'static/a.css': 'a' }).mounts).toEqual({
+      web: '',
+      proxy: 'config /www/a.css',
+    })
+  })
+})
+
+describe('a migration’s folder', () => {
+  const services = (mount = './db:/db') => [
+    'web: { image: web, depends_on: { migrate: { condition: service_completed_successfully } } }',
+    `migrate: { build: ., volumes: ["${mount}"] }`,
+  ]
+  const sourceOfMount = (files: Files) =>
+    translate(services(), files).file?.services.find(({ name }) => name === 'migrate')?.volumes?.[0]?.source
+
+  it('has its current files, whatever its name and size', () => {
+    expect(translate(services(), many('db', 1)).mounts['migrate']).toBe('config /db/0.sql')
+    expect(translate(services(), many('db', 21)).mounts['migrate']).toBe('db_DIGEST:ro')
+    expect(sourceOfMount(many('db', 22))).not.toBe(sourceOfMount(many('db', 21)))
+  })
+
+  it('is a volume if it has a database file, or if a server mounts it too', () => {
+    expect(translate(services(), { 'db/app.db': 'a' }).mounts['migrate']).toBe('db')
+    expect(translate([...services(), other('api', './db:/db')], many('db', 1)).mounts['migrate']).toBe('db')
+  })
+
+  it('is left out if it is the whole context', () => {
+    expect(translate(services('.:/app'), many('db', 1)).mounts['migrate']).toBe('')
+  })
+})
+
+describe('a folder that was too large to read', () => {
+  const listings = { site: { tracked: ['site/a.html', 'site/server.conf'], read: 'none' as const } }
+  const files = { 'site/server.conf': 'a' }
+
+  it.each(['./site:/www:ro', './site:/www'])('is refused instead of shrinking: %s', (mount) => {
+    expect(translate([other('proxy', mount)], files, { listings }).record.notes).toMatchObject([
+      {
+        severity: 'error',
+        code: 'mountTooLarge',
+        hint: expect.stringContaining('dockerfile_inline: "FROM nginx\\nCOPY . /www"'),
+      },
+    ])
+  })
+
+  it('starts empty only by choice', () => {
+    const choices = { 'services.proxy.volumes./www': { way: 'empty' } }
+    expect(translate([other('proxy', './site:/www')], files, { listings, choices })).toMatchObject({
+      mounts: { proxy: 'site' },
+      notes: [],
+    })
+  })
+
+  it('needs no reading if it holds code or local data', () => {
+    expect(translate([web('./site:/app/site')], files, { listings }).notes).toEqual(['mountLeftOut'])
+    const local = { site: { untracked: ['site/a.jpg'], read: 'none' as const } }
+    expect(translate([other('proxy', './site:/www')], {}, { listings: local }).notes).toEqual([])
+  })
+})
+
+it('mounts a file once if it is also in a mounted folder', () => {
+  const service = 'proxy: { image: nginx, volumes: ["./conf:/conf:ro", "./conf/a:/conf/a:ro"] }'
+  expect(translate([service], { 'conf/a': 'a', 'conf/b': 'b' }).mounts).toEqual({
+    proxy: 'config /conf/b,config /conf/a',
+  })
+})
+
+it('guards a writable folder that becomes configs', () => {
+  expect(translate([other('app', './notes:/notes')], { 'notes/a.txt': 'a' }).record.leftOut).toEqual({
+    app: ['/notes'],
+  })
+})
+
+it('applies a choice that was stored for the same key in a later file', () => {
+  const choices = { 'services.web.volumes./app/src@prod.yml': { way: 'local' } }
+  expect(translate([web('./src:/app/src')], { 'src/a.py': 'a' }, { choices }).mounts).toEqual({ web: 'src' })
+})
+
+describe('a later deploy', () => {
+  const services = [web('./notes:/app/notes')]
+  const first = translate(services).source
+  const edit = (source: StackSource, ...pairs: [string | RegExp, string][]) => ({
+    ...source,
+    files: source.files.map((file) => ({
+      ...file,
+      text: pairs.reduce((text, pair) => text.replace(...pair), file.text),
+    })),
+  })
+  const toShare = (source: StackSource) =>
+    edit(
+      source,
+      ['notes:/app/notes', 'nas:/app/notes:nocopy'],
+      [/^volumes:\n/m, 'volumes:\n  nas: { driver_opts: { type: nfs, device: ":/notes" } }\n'],
+    )
+  const asVersion03 = (source: StackSource) =>
+    edit(source, [/ {2}translator: .*\n/, ''], [/ {2}sources:\n.*\n.*\n/, ''])
+
+  it('keeps the volume once the folder has code', () => {
+    expect(translate(services, { 'notes/a.py': 'a' }, { deployed: first })).toMatchObject({
+      mounts: { web: 'notes' },
+      notes: ['codeHidden'],
+    })
+  })
+
+  it.each([
+    ['this version', toShare(first)],
+    ['version 0.3', asVersion03(toShare(first))],
+  ])('keeps a migration to a share, after %s', (_, deployed) => {
+    const next = translate([...services, other('proxy', './notes:/www:ro')], {}, { deployed })
+    expect(next.mounts).toEqual({ web: 'nas', proxy: 'nas:ro' })
+    expect(next.file?.volumes).toMatchObject({ nas: { driver_opts: { device: ':/notes' } } })
+    expect(translate(services, {}, { deployed: next.source }).mounts).toEqual({ web: 'nas' })
+  })
+
+  it('follows a new source or a new choice', () => {
+    const deployed = toShare(first)
+    expect(translate([web('./pages:/app/notes')], {}, { deployed }).mounts).toEqual({ web: 'pages' })
+    const choices = { 'services.web.volumes./app/notes': { way: 'bind', text: '/mnt/notes' } }
+    expect(translate(services, {}, { deployed, choices }).mounts).toEqual({ web: '/mnt/notes' })
+  })
+
+  it('gives another folder with a similar name its own volume', () => {
+    const deployed = translate([web('./a-b:/app/one')]).source
+    expect(translate([web('./a_b:/app/two', './a-b:/app/one')], {}, { deployed }).mounts).toEqual({
+      web: 'a_b_2,a_b',
+    })
+  })
+
+  it('never writes to a read-only copy', () => {
+    const files = many('site', 21)
+    const deployed = asVersion03(translate([other('proxy', './site:/www:ro')], files).source)
+    expect(translate([other('proxy', './site:/www')], files, { deployed }).mounts).toEqual({ proxy: 'site' })
+  })
+})

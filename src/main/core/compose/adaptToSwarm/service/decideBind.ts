@@ -1,0 +1,98 @@
+// Chooses what a project's bind mount becomes by default. Facts about the files decide, and in doubt the mount stays.
+import { isDatabaseFile } from '../../../../../shared/databases/databaseFiles.ts'
+import { isCopiedBy } from '../../dockerfileStages.ts'
+import { isPlaceholder } from '../../mountedFiles.ts'
+import { findChoice } from '../ruleContext.ts'
+import { readStages } from './builtImage.ts'
+import { canStoreInSwarm } from './fileObjects.ts'
+import {
+  hasDatabaseFile,
+  inspectBind,
+  userFilesPattern,
+  writableFilePattern,
+  type RelativeBind,
+} from './inspectBind.ts'
+import { findKeptMount, type KeptMount } from './keptMount.ts'
+
+export interface BindDecision {
+  /** The ID of the default option. */
+  readonly way: string
+  /** True if a volume gets the current files in every deploy. Otherwise, it is filled once. */
+  readonly isCopy: boolean
+  readonly kept?: KeptMount
+}
+
+export function decideBind(bind: RelativeBind): BindDecision {
+  const { context, projectPath, listing } = bind
+  const { asProject, binds, mounted, runOnce, choices } = context.stack
+  const all = (binds.get(projectPath) ?? []).map(inspectBind)
+  const isForMigrations =
+    asProject !== undefined &&
+    bind.hasTrackedContent &&
+    all.every((each) => runOnce.has(each.context.service ?? '') && !hasDatabaseFile(each))
+  const isCopy =
+    asProject !== undefined && hasFiles(bind) && (isForMigrations || all.every(({ readOnly }) => readOnly))
+  if (bind.localPath !== null) {
+    const isConfig = bind.isOneFile && !bind.hasCodeName && bind.isOnlyRead && canUseConfigs(bind)
+    return { way: isConfig ? 'configs' : 'bind', isCopy }
+  }
+  if (isForMigrations) {
+    // The image has the current files too, and a copy of the whole context would hide what the build added.
+    if (bind.isInImage && (bind.inBuild === '' || listing.read !== 'all')) return { way: 'out', isCopy }
+    return { way: canUseConfigs(bind) ? 'configs' : chooseStorage(bind), isCopy }
+  }
+
+  // A read-only mount keeps its source only if this project has no files for it.
+  const kept = [bind, ...all]
+    .filter((each) => !each.readOnly || !hasFiles(each))
+    .map(findKeptMount)
+    .find((each) => each !== undefined)
+  if (kept !== undefined) return { way: kept.way, isCopy, kept }
+
+  const chosenWay = ({ context: { path }, cleanTarget }: RelativeBind) =>
+    findChoice(choices, `${path}.volumes.${cleanTarget}`)?.way
+  const isCode = (each: RelativeBind) => each.isInImage && (each.readOnly || !hasDatabaseFile(each))
+  const others = all.filter((each) => (chosenWay(each) ?? (isCode(each) ? 'out' : '')) !== 'out')
+  // Services that mount the same folder share its volume, also if one of them only reads it.
+  const hasVolume =
+    !isCopy &&
+    others.some((each) => (chosenWay(each) ?? (becomesConfigs(each) ? 'configs' : '')) !== 'configs')
+  if (isCode(bind) && !hasVolume) return { way: 'out', isCopy }
+  const previous = mounted.get(projectPath)?.way
+  return { way: previous ?? (becomesConfigs(bind) && !hasVolume ? 'configs' : chooseStorage(bind)), isCopy }
+}
+
+const hasFiles = ({ listing }: RelativeBind): boolean => listing.tracked.length + listing.untracked.length > 0
+
+const canUseConfigs = ({ context, files, listing }: RelativeBind): boolean =>
+  listing.read === 'all' && canStoreInSwarm(context, files)
+
+function becomesConfigs(bind: RelativeBind): boolean {
+  const { context, path, files, isOneFile, listing } = bind
+  if (!canUseConfigs(bind)) return false
+  if (bind.readOnly) return true
+  // No node has a project's file, so a read-only copy is better than none.
+  if (isOneFile)
+    return (
+      bind.isOnlyRead ||
+      (context.stack.asProject !== undefined &&
+        files[0]?.encoding === 'utf8' &&
+        !writableFilePattern.test(path) &&
+        !isDatabaseFile(path))
+    )
+  const hasContent = [...listing.tracked, ...listing.untracked].some((each) => !isPlaceholder(each))
+  return bind.isOnlyRead && hasContent && !userFilesPattern.test(path) && !isBesideCode(bind)
+}
+
+/** A writable folder that a `COPY` reaches, but that the image gets no code from, is where the application writes. */
+const isBesideCode = ({ context, hasCodeName, inBuild }: RelativeBind): boolean =>
+  hasCodeName &&
+  readStages(context)?.copies.some(({ sources }) =>
+    sources.some((each) => isCopiedBy(each, inBuild ?? '')),
+  ) !== false
+
+/** A single file cannot be a volume. A missing path counts as a file if it has an extension. */
+const chooseStorage = (bind: RelativeBind): string =>
+  bind.isOneFile || (!hasFiles(bind) && (/\.[a-z]{1,5}$/.test(bind.path) || isDatabaseFile(bind.path)))
+    ? 'bind'
+    : 'local'

@@ -1,0 +1,146 @@
+// Gathers the facts about a bind mount of a project's file or folder.
+import { isDatabaseFile } from '../../../../../shared/databases/databaseFiles.ts'
+import type { MountListing, StackFile } from '../../../../../shared/model/swarm/stack.ts'
+import { isCopiedBy } from '../../dockerfileStages.ts'
+import { hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
+import { isAtOrBelow, isPlaceholder, pathInFolder, readMountedFiles } from '../../mountedFiles.ts'
+import { toProjectPath } from '../referencedFiles.ts'
+import type { RuleContext, ServiceMount } from '../ruleContext.ts'
+import { buildContextOf, readIgnoreRules, readStages } from './builtImage.ts'
+import { areSecrets } from './fileObjects.ts'
+
+export interface RelativeBind extends ServiceMount {
+  /** The source without `./` and a trailing slash. */
+  readonly path: string
+  readonly projectPath: string
+  /** The target without a trailing slash. */
+  readonly cleanTarget: string
+  readonly files: readonly StackFile[]
+  readonly listing: MountListing
+  readonly isOneFile: boolean
+  readonly hasTrackedContent: boolean
+  /** The path in the service's build context, or null. */
+  readonly inBuild: string | null
+  /** False if the names suggest data or settings. */
+  readonly hasCodeName: boolean
+  /** True if the names suggest code, and the build copies tracked files from this path. */
+  readonly isInImage: boolean
+  /** True if the mount is read-only, or if its names and files suggest that the service does not write to it. */
+  readonly isOnlyRead: boolean
+  /** The absolute path, if the Engine runs on the computer that has the project's folder. */
+  readonly localPath: string | null
+}
+
+/** Extensions of files that applications usually only read. */
+const configFilePattern =
+  /\.(conf|cfg|cnf|ini|ya?ml|json|toml|properties|sh|sql|env|xml|pem|crt|key|p12|pfx)$/
+/** Folders that applications write to. They cannot become configs, which are read-only. */
+const dataFolderPattern =
+  /(^|\/)([^/]*(data|db)|var\/(lib|log|mail|cache)|cache|logs?|uploads?|media|files|storage|state|backups?|letsencrypt|acme|certs?|volumes?|repos(itories)?|www|workspace|root|home)(\/|$)/i
+/** Folders such as `/config` are treated as writable, because many images save their own settings there. */
+const writableConfigPattern = /^\/(config|settings|conf)(\/|$)/i
+/** acme.json must be writable, because Traefik stores its certificates there. */
+export const writableFilePattern = /(^|\/)acme\.json$/
+/** Paths that are usually not copied into the image, even if they are in the build context. */
+const nonCodePattern =
+  /(^|\/)(etc|conf(ig)?(\.d)?|settings|[^/]*data|var\/lib|logs?|uploads?|media|storage|backups?|certs?|secrets?|acme\.json|[^/]*\.(db|sqlite3?))(\/|$)/i
+/** Folders that receive users' files, although they can also have tracked ones. */
+export const userFilesPattern =
+  /(^|\/)(instance|mediafiles|files|attachments|avatars|photos|downloads|output|sessions)$/i
+/** Git does not track these folders, but a build creates them. A volume would keep those of the first build. */
+const buildOutputPattern = /(^|\/)(node_modules|vendor|\.?venv|dist|build|target|\.next|\.nuxt)$/
+/** A database file in these folders is not the application's data. */
+const foreignFolderPattern = /(^|\/)(\.[^/]*(cache|venv|tox)|\.vs|node_modules|venv|vendor|tests?|fixtures)\//
+
+export function inspectBind(mount: ServiceMount): RelativeBind {
+  const { context, target, readOnly } = mount
+  const { stack } = context
+  const path = mount.source.replace(/^(\.\/)+/, '').replace(/\/$/, '') || '.'
+  const projectPath = toProjectPath(context, path)
+  const { files, listing } = readMountedFiles(
+    {
+      ...stack.source,
+      files: [...stack.files.values()],
+      compose: [...stack.source.compose, ...stack.compose],
+    },
+    projectPath,
+  )
+  const isOneFile = [...listing.tracked, ...listing.untracked].includes(projectPath)
+  const buildContext = path.startsWith('~') || hasDriveLetter(path) ? undefined : buildContextOf(context)
+  const inBuild =
+    buildContext === undefined || !isAtOrBelow(`${projectPath}/`, buildContext)
+      ? null
+      : projectPath === buildContext
+        ? ''
+        : pathInFolder(projectPath, buildContext)
+  const hasCodeName =
+    inBuild !== null &&
+    ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
+    !configFilePattern.test(inBuild)
+  const content = listing.tracked.filter((each) => !isPlaceholder(each))
+  return {
+    ...mount,
+    path,
+    projectPath,
+    cleanTarget: target.replace(/(.)\/+$/, '$1'),
+    files,
+    listing,
+    isOneFile,
+    hasTrackedContent: content.length > 0,
+    inBuild,
+    hasCodeName,
+    isInImage:
+      hasCodeName &&
+      !userFilesPattern.test(inBuild) &&
+      copiesAny(
+        context,
+        inBuild === '' || buildOutputPattern.test(inBuild)
+          ? null
+          : content.map((each) => pathInFolder(each, buildContext ?? '.')),
+      ),
+    isOnlyRead:
+      readOnly ||
+      (!writableFilePattern.test(path) &&
+        (configFilePattern.test(path) || (isOneFile && areSecrets(files)))) ||
+      (!isOneFile &&
+        ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
+        files.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text))),
+    localPath: findLocalPath(context, path, projectPath),
+  }
+}
+
+/** @param files relative to the build context. Null stands for any file. */
+function copiesAny(context: RuleContext, files: readonly string[] | null): boolean {
+  const sources = readStages(context)?.copies.flatMap((copy) => (copy.isUsed ? copy.sources : [])) ?? []
+  if (files === null) return sources.length > 0
+  const isIgnored = readIgnoreRules(context)
+  return files.some((file) => sources.some((source) => isCopiedBy(source, file)) && !isIgnored(file))
+}
+
+function findLocalPath({ stack }: RuleContext, path: string, projectPath: string): string | null {
+  const { origin } = stack.source
+  if (!stack.asProject?.isLocal || stack.asProject.origin !== 'folder' || origin === undefined) return null
+  if (hasDriveLetter(path)) return path
+  const [base, relative] = path.startsWith('~')
+    ? [origin.home, `.${path.slice(1)}`]
+    : [origin.folder, projectPath]
+  return resolveInFolder(hasDriveLetter(base) ? base.replaceAll('\\', '/') : base, relative)
+}
+
+/** The path of one of the mount's files in the container. */
+export const targetOfFile = ({ isOneFile, target, projectPath }: RelativeBind, path: string): string =>
+  isOneFile ? target : `${target.replace(/\/$/, '')}/${pathInFolder(path, projectPath)}`
+
+/** Whether another mount of the service covers one of this mount's files. */
+export const isHiddenByMount = (bind: RelativeBind, path: string): boolean =>
+  (bind.context.stack.targets.get(bind.context.service ?? '') ?? []).some(
+    (other) => other.length > bind.cleanTarget.length && isAtOrBelow(targetOfFile(bind, path), other),
+  )
+
+export const hasDatabaseFile = (bind: RelativeBind): boolean =>
+  [...bind.listing.tracked, ...bind.listing.untracked].some(
+    (path) =>
+      isDatabaseFile(path) &&
+      !foreignFolderPattern.test(pathInFolder(path, bind.projectPath)) &&
+      !isHiddenByMount(bind, path),
+  )

@@ -1,0 +1,31 @@
+// Tells which of a source's files belong to a mounted path.
+import type { MountListing, StackFile, StackSource } from '../../../shared/model/swarm/stack.ts'
+
+/** Files that only keep a folder in Git, or describe it. */
+export const isPlaceholder = (path: string): boolean =>
+  /(^|\/)(\.(gitkeep|keep|gitignore|dockerignore|placeholder|empty|htaccess)|readme(\.\w+)?)$/i.test(path)
+
+export const isAtOrBelow = (path: string, folder: string): boolean =>
+  folder === '.' ? !path.startsWith('../') : path === folder || path.startsWith(`${folder}/`)
+
+/** Returns an empty string for the folder itself. */
+export const pathInFolder = (path: string, folder: string): string =>
+  folder === '.' ? path : path.slice(folder.length + 1)
+
+/**
+ * Lists the files at or below `path`, or none if only some were read. If the project's folder is mounted, Compose
+ * files and env files are left out, so that their contents are not exposed to the container.
+ */
+export function readMountedFiles(
+  { files, compose, listings }: Pick<StackSource, 'files' | 'compose' | 'listings'>,
+  path: string,
+): { readonly files: readonly StackFile[]; readonly listing: MountListing } {
+  const inside = files.filter(
+    (file) =>
+      isAtOrBelow(file.path, path) &&
+      (path !== '.' || (!compose.includes(file.path) && !file.path.endsWith('.env'))),
+  )
+  const tracked = inside.map((file) => file.path)
+  const listing = listings?.[path] ?? { tracked, untracked: [], skippedLinks: [], read: 'all' }
+  return { files: listing.read === 'none' ? [] : inside, listing }
+}

@@ -1,0 +1,113 @@
+// Prepares a project's translated files for a merge, so that what the translation wrote never counts as an edit.
+import type { YAMLMap } from 'yaml'
+import { PROJECT_KEY, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { getPath, recordOf, stableStringify } from '../../../../shared/util/json.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { dropKey, hasKey, keyOf, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { digestComposeFiles } from './readRepository.ts'
+import { parseComposeRoot } from './referencedFiles.ts'
+
+interface Sides {
+  /** The deployed files, without the names of built images and without pins. */
+  readonly ours: StackSource
+  /** Today's translation of the deployed commit. Null if that commit no longer exists. */
+  readonly base: StackSource | null
+  readonly theirs: StackSource
+}
+
+interface Aligned extends Omit<Sides, 'theirs'> {
+  /** See `MergeOptions`. */
+  readonly unclear: ReadonlyMap<string, readonly string[]>
+}
+
+const DECLARATIONS = ['volumes', 'configs', 'secrets', 'networks']
+
+/**
+ * If another version translated the deployed files, their differences from `base` may be that version's mistakes.
+ * @param composeDigest the digest of the deployed translation before any edits
+ */
+export function alignTranslations({ ours, base, theirs }: Sides, composeDigest: string): Aligned {
+  const [deployedRecord, record] = [readProjectRecord(ours), readProjectRecord(theirs)]
+  const unclear = new Map<string, readonly string[]>()
+  if (base === null || deployedRecord === null || record === null) return { ours, base, unclear }
+  const recordRoot = mapIn(parse(theirs, theirs.compose[0] ?? ''), PROJECT_KEY)
+  // Only the builds of the record can be edited. The rest describes one translation.
+  const withRecord = (source: StackSource) =>
+    editComposeFiles(source, (root) => {
+      const own = mapIn(root, PROJECT_KEY)
+      if (own === null || recordRoot === null) return
+      const described = recordRoot.items.filter(({ key }) => keyOf(key) !== 'builds')
+      own.items = [...described, ...[pairOf(own, 'builds') ?? []].flat()]
+    })
+  if (deployedRecord.translator === record.translator)
+    return { ours: withRecord(ours), base: withRecord(base), unclear }
+
+  const unversioned = editComposeFiles(ours, (root, path) => dropVersionedNames(root, parse(base, path)))
+  if (digestComposeFiles(unversioned) === composeDigest) {
+    const others = base.files.filter(({ path }) => !ours.compose.includes(path))
+    const files = [...others, ...unversioned.files.filter(({ path }) => ours.compose.includes(path))]
+    return { ours, base: { ...base, files }, unclear }
+  }
+  const alignedBase = editComposeFiles(base, (root, path) => {
+    const [mine, earlier, newest] = [unversioned, base, theirs].map((each) =>
+      parseComposeRoot(textOf(each, path)),
+    )
+    const differs = (keys: string[]) =>
+      [earlier, newest].every(
+        (other) => stableStringify(getPath(mine, ...keys)) !== stableStringify(getPath(other, ...keys)),
+      )
+    const listKeys = (...keys: string[]) => Object.keys(recordOf(getPath(mine, ...keys)))
+    const settings = listKeys('services').flatMap((name) =>
+      getPath(earlier, 'services', name) === undefined || getPath(newest, 'services', name) === undefined
+        ? []
+        : Object.keys({
+            ...recordOf(getPath(mine, 'services', name)),
+            ...recordOf(getPath(earlier, 'services', name)),
+          }).map((key) => ['services', name, key]),
+    )
+    const declared = DECLARATIONS.flatMap((kind) => listKeys(kind).map((key) => [kind, key]))
+    unclear.set(
+      path,
+      [...settings, ...declared].filter(differs).map((keys) => keys.join('.')),
+    )
+    // A declaration that only the new translation has is always added, so that either side of a conflict loads.
+    for (const kind of DECLARATIONS) {
+      const section = mapIn(root, kind)
+      if (section !== null)
+        section.items = section.items.filter(({ key }) => listKeys(kind).includes(keyOf(key)))
+      if (section?.items.length === 0) dropKey(root, kind)
+    }
+  })
+  return { ours: withRecord(ours), base: withRecord(alignedBase), unclear }
+}
+
+/** A deploy gives a config or secret a versioned name when its file changes. */
+function dropVersionedNames(root: YAMLMap, base: YAMLMap | null): void {
+  for (const kind of ['configs', 'secrets'])
+    for (const { key } of mapIn(root, kind)?.items ?? []) {
+      const [own, original] = [root, base].map((each) => mapIn(each, kind, keyOf(key)))
+      if (
+        own &&
+        hasKey(own, 'file') &&
+        /v\d+$/.test(textIn(own, 'name') ?? '') &&
+        !hasKey(original ?? null, 'name')
+      )
+        dropKey(own, 'name')
+    }
+}
+
+const textOf = ({ files }: StackSource, path: string): string =>
+  files.find((file) => file.path === path)?.text ?? ''
+const parse = (source: StackSource, path: string): YAMLMap | null =>
+  new YamlFile(path, textOf(source, path)).root
+
+function editComposeFiles(source: StackSource, edit: (root: YAMLMap, path: string) => void): StackSource {
+  const files = source.files.map((file) => {
+    const yaml = source.compose.includes(file.path) ? new YamlFile(file.path, file.text) : null
+    if (!yaml?.root) return file
+    edit(yaml.root, file.path)
+    return { ...file, text: yaml.text() }
+  })
+  return { ...source, files }
+}

@@ -1,0 +1,82 @@
+// Reads the mounted folders of a project in a real Git checkout.
+import { expect, onTestFinished, test } from 'vitest'
+import { writeFiles, type Files } from '../../../../testing/stacks/projectFolder.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { readStackFolder } from './readStackFolder.ts'
+
+const many = (folder: string, count: number): Files =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${folder}/${index}.txt`, 'text']))
+const compose = (keys: string, ...mounts: string[]) => ({
+  'compose.yaml': `services: { web: { ${keys}, volumes: ${JSON.stringify(mounts)} } }`,
+})
+
+async function read(committed: Parameters<TestRepository['commit']>[1], untracked: Files = {}) {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  repository.commit('Start', committed)
+  writeFiles(repository.url, untracked)
+  const { files, listings = {} } = await readStackFolder(repository.url, new AbortController().signal)
+  const count = (folder: string) => files.filter(({ path }) => path.startsWith(`${folder}/`)).length
+  return { files, listings, count }
+}
+
+test('tells tracked files from local ones', { tags: 'git' }, async () => {
+  const { listings } = await read(
+    { ...compose('image: web', './db:/db', './app.conf:/app.conf'), 'db/ä/schema.sql': 'a' },
+    { 'db/app.db': 'b', 'app.conf': 'c' },
+  )
+  expect(listings).toMatchObject({
+    db: { tracked: ['db/ä/schema.sql'], untracked: ['db/app.db'], read: 'all' },
+    'app.conf': { tracked: [], untracked: ['app.conf'] },
+  })
+})
+
+test('counts all files as tracked if Git tracks none', { tags: 'git' }, async () => {
+  const { listings } = await read({}, { ...compose('image: web', './db:/db'), 'db/a.sql': 'a' })
+  expect(listings['db']?.tracked).toEqual(['db/a.sql'])
+})
+
+test('reads a large folder only as far as a deploy sends it', { tags: 'git' }, async () => {
+  const { count } = await read(
+    {
+      ...compose('build: .', './src:/app/src', './site:/www:ro', './media:/media', './uploads:/uploads'),
+      Dockerfile: 'FROM python\nCOPY src /app/src',
+      ...many('src', 60),
+      'media/logo.svg': 'a',
+    },
+    { ...many('site', 60), ...many('media', 60), ...many('uploads', 60) },
+  )
+  expect(['src', 'site', 'media', 'uploads'].map(count)).toEqual([0, 60, 1, 0])
+})
+
+test.for([
+  [400, 'all'],
+  [401, 'none'],
+] as const)('reads %i files of a folder: %s', { tags: 'git' }, async ([files, expected]) => {
+  const { listings } = await read(compose('image: web', './site:/www:ro'), many('site', files))
+  expect(listings['site']?.read).toBe(expected)
+})
+
+test('finds a folder and a Dockerfile through variables', { tags: 'git' }, async () => {
+  const { count } = await read({
+    ...compose('build: "${APP:-./app}"', '${SITE}:/www:ro'),
+    '.env': 'SITE=./site',
+    'app/Dockerfile': 'FROM nginx',
+    'site/index.html': 'a',
+  })
+  expect([count('site'), count('app')]).toEqual([1, 1])
+})
+
+test('follows a link only inside the project', { tags: ['git', 'posix'] }, async () => {
+  const { files, listings } = await read({
+    ...compose('image: web', './site:/www:ro'),
+    'shared/logo.svg': 'logo',
+    'site/assets': { link: '../shared' },
+    'site/loop': { link: '.' },
+    'site/outside': { link: import.meta.filename },
+  })
+  expect(files.filter(({ path }) => path.startsWith('site/'))).toMatchObject([
+    { path: 'site/assets/logo.svg', text: 'logo' },
+  ])
+  expect(listings['site']?.skippedLinks.toSorted()).toEqual(['site/loop', 'site/outside'])
+})

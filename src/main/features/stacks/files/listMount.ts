@@ -1,0 +1,92 @@
+// Lists the files of a mounted folder without reading them, and asks Git which of them it tracks.
+import { readdir, stat } from 'node:fs/promises'
+import { join, posix, resolve } from 'node:path'
+import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
+import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
+import { createGitRunner } from '../../../core/git/runGit.ts'
+import { isInsideFolder } from '../../../core/platform/paths.ts'
+
+/** `name` is relative to the mounted path, and empty if that is the file. */
+type MountedFile = { readonly name: string; readonly realPath: string }
+
+/** The shallowest files come first. */
+export interface MountContents {
+  readonly tracked: MountedFile[]
+  readonly untracked: MountedFile[]
+  readonly skippedLinks: MountedFile[]
+  /** False if a subfolder is unreadable, or if there are too many files to list. */
+  isComplete: boolean
+}
+
+export type ListMount = (realPath: string) => Promise<MountContents>
+
+/** Applies separately to the tracked and the untracked entries, so that `node_modules` cannot hide the code. */
+const MAX_ENTRIES = 2000
+
+/** Links are followed only inside the project's folder or the mounted one, and never out of `root`. */
+export function createMountLister(
+  folder: string,
+  root: string,
+  index: GitIndex,
+  signal: AbortSignal,
+): ListMount {
+  let trackedPaths: Promise<ReadonlySet<string> | null> | undefined
+  return async (mounted) => {
+    // A fresh clone has only tracked files.
+    const tracked = index === NO_GIT_INDEX ? await (trackedPaths ??= listTrackedPaths(folder, signal)) : null
+    const contents: MountContents = { tracked: [], untracked: [], skippedLinks: [], isComplete: true }
+    const counts = { tracked: 0, untracked: 0 }
+    const stats = await stat(mounted)
+    const queue = [
+      { name: '', path: mounted, isFolder: stats.isDirectory(), isFile: stats.isFile(), isLink: false },
+    ]
+    for (const { name, path, ...type } of queue) {
+      signal.throwIfAborted()
+      const group = tracked === null || tracked.has(path.normalize()) ? 'tracked' : 'untracked'
+      if (++counts[group] > MAX_ENTRIES) {
+        contents.isComplete = false
+        continue
+      }
+      const realPath = type.isLink ? await resolveLinks(path, index) : path
+      const isAllowed = (target: string) =>
+        isInsideFolder(root, target) && [folder, mounted].some((each) => isInsideFolder(each, target))
+      if (realPath === null || (type.isLink && (!isAllowed(realPath) || isInsideFolder(realPath, path)))) {
+        contents.skippedLinks.push({ name, realPath: path })
+        continue
+      }
+      const target = type.isLink ? await stat(realPath) : null
+      if (target?.isFile() ?? type.isFile) contents[group].push({ name, realPath })
+      if (!(target?.isDirectory() ?? type.isFolder)) continue
+      const entries = await readdir(realPath, { withFileTypes: true }).catch(() => null)
+      contents.isComplete &&= entries !== null
+      for (const entry of entries ?? []) {
+        if (entry.name === '.git' || isFileManagerFile(entry.name)) continue
+        const entryPath = join(realPath, entry.name)
+        queue.push({
+          name: posix.join(name, entry.name),
+          path: entryPath,
+          isFolder: entry.isDirectory(),
+          isFile: entry.isFile(),
+          isLink: entry.isSymbolicLink() || index.textLinks.has(entryPath),
+        })
+      }
+    }
+    return contents
+  }
+}
+
+/** Returns the absolute paths of the tracked files and their folders, or null if Git tracks nothing in `folder`. */
+async function listTrackedPaths(folder: string, signal: AbortSignal): Promise<Set<string> | null> {
+  // With sudo, the repository belongs to another user. Listing its files runs none of its programs.
+  const args = ['-c', 'safe.directory=*', 'ls-files', '-z', '--recurse-submodules', ':/']
+  const output = await createGitRunner(
+    folder,
+    { env: process.env },
+    signal,
+  )(args, { fullOutput: true }).catch(() => '')
+  const paths = new Set<string>()
+  for (const name of output.split('\0').filter((each) => each !== ''))
+    for (let path = resolve(folder, name).normalize(); !paths.has(path); path = resolve(path, '..'))
+      paths.add(path)
+  return paths.has(folder.normalize()) ? paths : null
+}
