@@ -3,14 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import {
-  applyIgnoreFile,
-  contextFromFiles,
-  contextFromFolder,
-  readDockerignore,
-  withFile,
-} from './buildContext.ts'
+import { applyIgnoreFile, contextFromFiles, contextFromFolder, withFile } from './buildContext.ts'
 import { ExpiringStore } from './expiringStore.ts'
+import { readDockerignore } from '../../core/compose/dockerignore.ts'
 import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 
 const folders: string[] = []

@@ -1,5 +1,4 @@
 // Collects a build context from uploaded files, a local folder or a Git clone, and applies its ignore file.
-import dockerignore from '@balena/dockerignore'
 import { createReadStream, type Dirent } from 'node:fs'
 import { access, constants, lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,6 +8,7 @@ import { toPosixPath } from '../../../shared/text/localPath.ts'
 import type { StackFile } from '../../../shared/model/swarm/stack.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { readDockerignore } from '../../core/compose/dockerignore.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
 import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, readLinkedText, type GitIndex } from '../../core/git/gitIndex.ts'
@@ -237,29 +237,3 @@ const tooLargeError = (what: string): AppError =>
     hint: 'Choose a smaller folder, or exclude unneeded files with .dockerignore.',
     field: 'origin',
   })
-
-/**
- * Returns a function that checks whether a path is ignored, either directly or through a parent folder.
- * Throws AppError `input.invalid` for an invalid pattern.
- */
-export function readDockerignore(
-  text: string,
-  subject = 'the .dockerignore file',
-): (path: string) => boolean {
-  const rules = dockerignore({ ignorecase: false })
-  const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/)
-  for (const [index, line] of lines.entries()) {
-    // Docker matches these characters literally, but the library would read them as a regular expression.
-    const pattern = line.replaceAll(/(\[[^\]]*\]|\\.)|[+(){}|]/g, (all, kept?: string) => kept ?? `[${all}]`)
-    try {
-      dockerignore().add(pattern).ignores('file')
-    } catch {
-      // The line is not quoted, because a link can lead to a file with credentials, such as `.git/config`.
-      throw new AppError('input.invalid', `Line ${index + 1} of ${subject} is not a valid pattern.`, {
-        hint: 'Check its square brackets. To match a “[”, write “[[]”.',
-      })
-    }
-    rules.add(pattern)
-  }
-  return (path) => rules.ignores(path)
-}

@@ -27,7 +27,6 @@ export {
   contextFromFolder,
   loadIntoMemory,
   getSubcontext,
-  readDockerignore,
   readContextFile,
   withFile,
   type BuildContext,

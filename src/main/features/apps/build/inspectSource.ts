@@ -7,11 +7,11 @@ import {
   contextFromFolder,
   loadIntoMemory,
   getSubcontext,
-  readDockerignore,
   readContextFile,
   withFile,
   type BuildContext,
 } from '../../images/index.ts'
+import { readDockerignore } from '../../../core/compose/dockerignore.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
