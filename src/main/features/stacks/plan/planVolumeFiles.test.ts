@@ -5,7 +5,6 @@ import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionToo
 import { digestFiles } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import type { LiveService } from './readLiveSwarm.ts'
 import { planVolumeFiles } from './planVolumeFiles.ts'
 
 const nodes = ['node1', 'node2'].map((hostname) => sampleNode({ id: `id-${hostname}`, hostname }))
@@ -88,8 +87,9 @@ test('warns if a project’s folder has changed since it was copied', () => {
 
   const changed = [...files, file('site/new.html')]
   expect(codes(changed)).toEqual(['plan.volumeStale'])
-  expect(codes(files, volume), 'the volume started empty').toEqual(['plan.volumeStale'])
-  expect([codes(files), codes([])]).toEqual([[], []])
+  expect([codes(files), codes([]), codes(changed, volume)]).toEqual([[], [], []])
+  const startedEmpty = plan('create', [], seen).fills[0]?.volume.labels['swarmdeck.folder-digest']
+  expect(codes(files, { ...volume, folderDigest: startedEmpty })).toEqual(['plan.volumeStale'])
 })
 
 const record = { path: 'compose.yml', text: 'x-swarmdeck: { origin: folder }', encoding: 'utf8' as const }
@@ -111,7 +111,7 @@ test('sends only the tracked files of a writable folder, and says so', () => {
       seen,
     )
   expect(plan(['site/seed.txt']).fills).toMatchObject([{ files: [{ path: 'seed.txt' }] }])
-  expect(plan(['site/.gitkeep']).fills).toEqual([])
+  expect(plan(['site/.gitkeep']).fills).toMatchObject([{ files: [] }])
   expect(plan(['site/cache/.gitignore']).fills).toMatchObject([{ files: [{ path: 'cache/.gitignore' }] }])
   expect(plan([]).findings).toMatchObject([{ message: expect.stringContaining('such as site/local.db') }])
 })
@@ -119,7 +119,13 @@ test('sends only the tracked files of a writable folder, and says so', () => {
 describe('a read-only copy of a folder', () => {
   const name = `shop_site_${digestFiles(files.slice(0, 1))}`
   const copyMount = { ...mount, Source: name, ReadOnly: true }
-  const filled = { name, stack: 'shop', options: {}, passwordMark: '', folderDigest: 'digest' }
+  const filled = {
+    name,
+    stack: 'shop',
+    options: {},
+    passwordMark: '',
+    folderDigest: digestFiles([file('css/a.css')]),
+  }
   const serviceWith = (Mounts: MountSpec[], more = {}): DesiredService => ({
     ...web,
     spec: {
@@ -129,7 +135,12 @@ describe('a read-only copy of a folder', () => {
     },
   })
   const starting = serviceWith([copyMount])
-  const running = { ...starting, changes: false, live: { spec: starting.spec } as LiveService }
+  const status = { running: 1, desired: 1, runs: null, paused: false }
+  const running = {
+    ...starting,
+    changes: false,
+    live: { ...starting, id: 'id', version: 1, stack: 'shop', labels: {}, status },
+  }
   const onFirstNode = new Map([
     ['id-node1', [filled]],
     ['id-node2', []],

@@ -40,6 +40,8 @@ type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
 /** A volume that stands for a mounted folder. */
 interface FolderVolume {
   readonly isProject: boolean
+  /** True if all of the folder's files were just read. */
+  readonly isListed: boolean
   readonly item: PlanItem
   readonly folder: string
   readonly mounts: readonly FolderMount[]
@@ -77,7 +79,16 @@ export function planVolumeFiles(
     const compose = [...source.compose, ...(record?.files ?? [])]
     const { files, listing } = readMountedFiles({ ...source, compose }, folder)
     const eligible = mounts.map(({ service }) => findEligibleNodes(service.name, service.spec, nodes))
-    const volume = { isProject: record !== null, item, folder, mounts, files, listing, nodeVolumes }
+    const volume = {
+      isProject: record !== null,
+      isListed: source.listings?.[folder]?.read === 'all',
+      item,
+      folder,
+      mounts,
+      files,
+      listing,
+      nodeVolumes,
+    }
     const isCopy = record !== null && new RegExp(`_${nameFromPath(folder)}_[0-9a-f]{8}$`).test(item.name)
     const fill = isCopy
       ? planCopy(
@@ -89,9 +100,10 @@ export function planVolumeFiles(
           nodes: nodes.filter((node) => eligible.every((each) => each.includes(node))),
         })
     const labels = { ...options.volume.labels, ...(record !== null && fill.labels) }
-    const fills = (fill.files.length === 0 ? [] : fill.nodes).map((node) => ({
+    const fills = fill.nodes.map((node) => ({
       // A built image is only on the nodes that can run its service.
       ...(mounts.find((_, index) => eligible[index]?.includes(node)) ?? first).options,
+      isCopy,
       mountPoints: isCopy ? mounts.flatMap(({ mountPoints }) => mountPoints) : [],
       volume: { ...options.volume, labels },
       files: inFolder(fill.files, folder),
@@ -99,7 +111,11 @@ export function planVolumeFiles(
     }))
     const count = fill.files.length === 1 ? '1 file' : `${fill.files.length} files`
     const note = `${item.note}. ${count} will be copied from ${folder}`
-    return { item: fills.length === 0 ? item : { ...item, note }, findings: fill.findings, fills }
+    return {
+      item: fills.length * fill.files.length === 0 ? item : { ...item, note },
+      findings: fill.findings,
+      fills,
+    }
   })
   return {
     items: planned.map(({ item }) => item),
@@ -111,7 +127,9 @@ export function planVolumeFiles(
 /** A copy is named after its files, so it can be filled again on any node until a task uses it. */
 function planCopy(volume: FolderVolume, migrations: ReadonlySet<string>): Fill {
   const { item, folder, mounts, nodeVolumes } = volume
-  const files = item.name.endsWith(`_${digestFiles(volume.files)}`) ? volume.files : []
+  // A revision has at most those files of the folder that are also configs.
+  const files = volume.isListed || item.name.endsWith(`_${digestFiles(volume.files)}`) ? volume.files : []
+  const digest = digestFiles(inFolder(files, folder))
   const isInUse = mounts.some(
     ({ service }) => service.live && findFolderMount({ ...service, spec: service.live.spec }, item.name),
   )
@@ -149,9 +167,14 @@ function planCopy(volume: FolderVolume, migrations: ReadonlySet<string>): Fill {
         starting.some(({ service }) => migrations.has(service.name)),
       ),
     )
-  const labels = { [folderDigestLabel]: digestFiles(inFolder(files, folder)), [folderCopyLabel]: 'true' }
+  else if (
+    files.length > 0 &&
+    reachable.some(({ id }) => (findVolume(volume, id)?.folderDigest ?? digest) !== digest)
+  )
+    findings.push(staleFinding(item, folder))
+  const labels = { [folderDigestLabel]: digest, [folderCopyLabel]: 'true' }
   // An interrupted deploy may have left an incomplete copy.
-  return { files, nodes: isInUse ? lacking : reachable, labels, findings }
+  return { files, nodes: files.length === 0 ? [] : isInUse ? lacking : reachable, labels, findings }
 }
 
 /** Only tracked files are sent, because the others are the data of the user's own computer. */
@@ -168,9 +191,7 @@ function planFirstFill(volume: FolderVolume): Fill {
     const current = listing.read === 'none' ? [] : [digest, digestFiles(inFolder(volume.files, folder))]
     const digests = [...nodeVolumes.keys()].flatMap((id) => findVolume(volume, id) ?? [])
     const isStale =
-      volume.isProject &&
-      hasContent &&
-      digests.some(({ folderDigest }) => !current.includes(folderDigest ?? ''))
+      hasContent && digests.some(({ folderDigest }) => folderDigest && !current.includes(folderDigest))
     return { files: [], nodes: [], labels, findings: isStale ? [staleFinding(item, folder)] : [] }
   }
   const unreachable = volume.nodes.filter(({ id }) => !nodeVolumes.has(id))
@@ -199,7 +220,9 @@ function planFirstFill(volume: FolderVolume): Fill {
                 `If ${folder} is on a node, mount it by its absolute path instead.`,
               ),
             ]
-  return { files, nodes: volume.nodes.filter(({ id }) => nodeVolumes.has(id)), labels, findings }
+  // A project's empty volume gets the digest too, so that a later deploy notices new tracked files.
+  const isCreated = files.length > 0 || volume.isProject
+  return { files, nodes: volume.nodes.filter(({ id }) => isCreated && nodeVolumes.has(id)), labels, findings }
 }
 
 const findVolume = ({ item, nodeVolumes }: FolderVolume, nodeId: string) =>

@@ -9,7 +9,7 @@ import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
 import { modeForContent } from '../../../core/platform/fileModes.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
-import { createVolume, removeVolume, type VolumeSpec } from './volumeApi.ts'
+import { createVolume, inspectVolume, removeVolume, type VolumeSpec } from './volumeApi.ts'
 
 export interface FillVolumeOptions {
   readonly volume: VolumeSpec
@@ -19,6 +19,8 @@ export interface FillVolumeOptions {
   readonly owner: { readonly uid: number; readonly gid: number }
   /** Paths are relative to the volume. */
   readonly files: readonly StackFile[]
+  /** True if no service writes to the volume, so that its files can be replaced. */
+  readonly isCopy: boolean
   /** Empty folders to create, for mounts inside the volume. */
   readonly mountPoints: readonly string[]
 }
@@ -35,13 +37,18 @@ export async function createVolumeWithFiles(
   registryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
-  const isNew = await createVolume(engine, options.volume, signal)
+  const { volume, files } = options
+  const isNew = await createVolume(engine, volume, signal)
+  if (files.length === 0) return
+  // A volume with other labels is not from an earlier attempt. Someone has put data into it since the plan.
+  const labels =
+    isNew || options.isCopy ? volume.labels : (await inspectVolume(engine, volume.name, signal))?.Labels
+  if (Object.entries(volume.labels).some(([name, value]) => labels?.[name] !== value)) return
   try {
     await upload(engine, options, registryAuth, signal)
   } catch (error) {
     // The next deploy would take the incomplete volume for data, and never fill it.
-    if (isNew)
-      await removeVolume(engine, options.volume.name, false, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
+    if (isNew) await removeVolume(engine, volume.name, false, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
     throw error
   }
 }
