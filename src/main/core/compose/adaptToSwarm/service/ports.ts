@@ -169,6 +169,11 @@ function isDatabaseTarget(context: RuleContext, target: string): boolean {
 /** If the port is a database port, proposes to stop publishing it. Returns true if the port is removed. */
 function proposePrivatePort(context: RuleContext, item: unknown, target: string): boolean {
   if (!isDatabaseTarget(context, target)) return false
+  // Version 0.3 did not recognize a built database, and clients may rely on its port.
+  const isBuilt = context.stack.builds.has(context.service ?? '')
+  const wasPublished = context.stack.deployed?.services
+    .get(context.service ?? '')
+    ?.some((node) => seqIn(node, 'ports')?.items.some((each) => portId(each) === portId(item)))
   return context.propose({
     key: 'ports',
     idSuffix: portId(item),
@@ -177,6 +182,7 @@ function proposePrivatePort(context: RuleContext, item: unknown, target: string)
     reason: databaseReason,
     hint: 'Services on the same network can connect without a published port.',
     ways: [internalOnly, { ...everywhere, label: 'Keep publishing the port' }],
+    way: isBuilt && wasPublished ? everywhere.id : internalOnly.id,
     noOpOption: everywhere.id,
     report: ({ on }) => (on ? ['note', 'portLeftOut'] : undefined),
     at: item,
