@@ -94,6 +94,14 @@ describe('a folder below COPY . .', () => {
     expect(record.leftOut).toEqual({ web: [mount.split(':')[1]] })
   })
 
+  it('stays mounted if the image has only the list of its dependencies', () => {
+    const files = { 'app.py': 'a', Dockerfile: 'FROM python\nCOPY requirements.txt package*.json ./' }
+    expect(translate([web('.:/app')], files).mounts['web']).toContain('/app/app.py')
+    expect(translate([web('.:/app')], { ...files, Dockerfile: 'FROM python\nCOPY app.py .' }).mounts).toEqual(
+      { web: '' },
+    )
+  })
+
   it('is left out if its database file has a mount of its own', () => {
     expect(translate([web('.:/app', './data:/app/data')], { 'data/app.db': 'a' }).mounts).toEqual({
       web: 'data',

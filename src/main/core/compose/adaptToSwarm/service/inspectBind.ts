@@ -49,6 +49,9 @@ export const userFilesPattern =
   /(^|\/)(instance|mediafiles|files|attachments|avatars|photos|downloads|output|sessions)$/i
 /** Git does not track these folders, but a build creates them. A volume would keep those of the first build. */
 const buildOutputPattern = /(^|\/)(node_modules|vendor|\.?venv|dist|build|target|\.next|\.nuxt)$/
+/** An image for development copies only these files, and gets its code from the mount. */
+const setupFilePattern =
+  /(^|\/)(requirements[^/]*|package[^/]*\.json|[^/]*[.-]lock[^/]*|go\.(mod|sum|\*)|(Gem|Pip)file[^/]*|(pyproject|Cargo)\.toml|composer\.(json|\*)|pom\.xml|[^/]*entrypoint[^/]*)$/
 /** A database file in these folders is not the application's data. */
 const foreignFolderPattern = /(^|\/)(\.[^/]*(cache|venv|tox)|\.vs|node_modules|venv|vendor|tests?|fixtures)\//
 
@@ -92,11 +95,10 @@ export function inspectBind(mount: ServiceMount): RelativeBind {
     isInImage:
       hasCodeName &&
       !userFilesPattern.test(inBuild) &&
-      copiesAny(
+      copiesCode(
         context,
-        inBuild === '' || buildOutputPattern.test(inBuild)
-          ? null
-          : content.map((each) => pathInFolder(each, buildContext ?? '.')),
+        inBuild,
+        content.map((each) => pathInFolder(each, buildContext ?? '.')),
       ),
     isOnlyRead:
       readOnly ||
@@ -109,12 +111,15 @@ export function inspectBind(mount: ServiceMount): RelativeBind {
   }
 }
 
-/** @param files relative to the build context. Null stands for any file. */
-function copiesAny(context: RuleContext, files: readonly string[] | null): boolean {
+/** The path and the files are relative to the build context. */
+function copiesCode(context: RuleContext, path: string, files: readonly string[]): boolean {
   const sources = readStages(context)?.copies.flatMap((copy) => (copy.isUsed ? copy.sources : [])) ?? []
-  if (files === null) return sources.length > 0
+  if (buildOutputPattern.test(path)) return sources.length > 0
+  if (path === '') return sources.some((source) => !setupFilePattern.test(source))
   const isIgnored = readIgnoreRules(context)
-  return files.some((file) => sources.some((source) => isCopiedBy(source, file)) && !isIgnored(file))
+  return files
+    .filter((file) => file === path || !setupFilePattern.test(file))
+    .some((file) => sources.some((source) => isCopiedBy(source, file)) && !isIgnored(file))
 }
 
 function findLocalPath({ stack }: RuleContext, path: string, projectPath: string): string | null {
