@@ -8,7 +8,7 @@ export interface TarEntry {
   readonly path: string
   /** Permission bits, for example 0o644. */
   readonly mode: number
-  /** `owner` defaults to root and `mtime` to the Unix epoch. */
+  /** `owner` defaults to root and `mtime` to the time at which the archive is created. */
   readonly owner?: { readonly uid: number; readonly gid: number }
   readonly mtime?: Date
   readonly content:
@@ -33,8 +33,8 @@ async function addEntries(
   archive: Pack,
   entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,
 ): Promise<void> {
-  // A fixed default mtime keeps the archive reproducible.
-  for await (const { path, mode, owner, mtime = new Date(0), content } of entries) {
+  const now = new Date()
+  for await (const { path, mode, owner, mtime = now, content } of entries) {
     const common = { name: path, mode, mtime, ...owner }
     if (content.kind === 'folder') archive.entry({ ...common, type: 'directory' })
     else if (content.kind === 'link') archive.entry({ ...common, type: 'symlink', linkname: content.target })

@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { extract } from 'tar-stream'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { applyIgnoreFile, contextFromFiles, contextFromFolder, withFile } from './buildContext.ts'
 import { ExpiringStore } from './expiringStore.ts'
@@ -169,6 +170,24 @@ describe('scanning a local folder', () => {
     const scanned = await contextFromFolder(at, signal, { dockerfile: 'docker/web' })
     const { entries } = await applyIgnoreFile(scanned, 'docker/web')
     expect(entries.map(({ path }) => path)).toEqual(['.dockerignore', 'docker/web', 'main.js'])
+  })
+
+  it('sends files with their times, and generated files with the current time', async () => {
+    const at = folder()
+    mkdirSync(join(at, 'site'))
+    writeFileSync(join(at, 'site/a.js'), 'x')
+    const modified = new Date('2024-05-06T07:08:09Z')
+    for (const path of ['site/a.js', 'site']) utimesSync(join(at, path), modified, modified)
+    const generated = { path: 'Dockerfile', text: 'FROM x', encoding: 'utf8' } as const
+    const { entries } = withFile(await contextFromFolder(at, signal), generated)
+    const archive = extract()
+    archive.end(await bytesOf(entries))
+    const times: number[] = []
+    for await (const entry of archive) {
+      times.push(Number(entry.header.mtime))
+      entry.resume()
+    }
+    expect(times).toEqual([Number(modified), Number(modified), expect.closeTo(Date.now(), -5)])
   })
 
   it('rejects a missing or empty folder', async () => {

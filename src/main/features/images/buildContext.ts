@@ -74,6 +74,7 @@ export async function contextFromFolder(
   const hasExceptions = /^\s*!/m.test(ignoreText)
   const entries: TarEntry[] = []
   let ignored = 0
+  let files = 0
   let bytes = 0
   const walk = async (directory: string): Promise<void> => {
     signal.throwIfAborted()
@@ -97,16 +98,20 @@ export async function contextFromFolder(
       const target = each.isSymbolicLink()
         ? toPosixPath(await readlink(fullPath), process.platform)
         : index.textLinks.get(fullPath)
+      // Browsers and build tools compare times. A clone's files have the time of the checkout, which, unlike that of
+      // a commit, is always later than the previous build. Tar has no times before 1970.
+      const mtime = new Date(Math.max(0, stat.mtimeMs))
       if (each.isDirectory()) {
-        if (!isExcluded(path)) entries.push({ path, mode, content: { kind: 'folder' } })
+        if (!isExcluded(path)) entries.push({ path, mode, mtime, content: { kind: 'folder' } })
         await walk(path)
-      } else if (target !== undefined) entries.push({ path, mode: 0o777, content: { kind: 'link', target } })
+      } else if (target !== undefined)
+        entries.push({ path, mode: 0o777, mtime, content: { kind: 'link', target } })
       else if (each.isFile()) {
         bytes += stat.size
         const content = { kind: 'file', size: stat.size, read: () => createReadStream(fullPath) } as const
-        entries.push({ path, mode, content })
+        entries.push({ path, mode, mtime, content })
       }
-      if (entries.length > MAX_FILES) throw tooLargeError(`more than ${MAX_FILES} files`)
+      if (!each.isDirectory() && ++files > MAX_FILES) throw tooLargeError(`more than ${MAX_FILES} files`)
       if (bytes > MAX_BYTES) throw tooLargeError(`more than ${formatPreciseBytes(MAX_BYTES)}`)
     }
   }
