@@ -21,6 +21,9 @@ export const buildRepositoryOf = (stack: string): string =>
     .replaceAll(/[^a-z0-9]+/g, '-')
     .replace(/-$/, '')}_build`
 
+/** Whether a plan gave the image its name, with or without a registry. */
+export const isBuildTag = (image: string): boolean => /_build:[0-9a-f]{12}$/.test(image)
+
 const BUILT_IMAGE_PATTERN = /^([a-z0-9-]+_build)(?::(\w+))?(?:@sha256:(\w+))?$/
 
 /** Parses the reference of an image that was built for a stack. Returns null for any other image. */

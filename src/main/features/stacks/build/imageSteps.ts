@@ -26,6 +26,7 @@ import {
 import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
 import { hashBuild, withContexts } from './buildContexts.ts'
 import {
+  describeLostTasks,
   listBuiltImages,
   listEligibleNodes,
   locateImages,
@@ -146,10 +147,11 @@ export const createCopyStep = (
       for (const located of locateImages(services, nodes, await readNodeImages(nodes, tools, stop))) {
         const tag = services.find((each) => located.services.includes(each))?.image ?? ''
         const missing = yield* streamOutput((log) => distribute(located, tag, { tools, steps, log }, stop))
+        // This also refreshes the cached state, from which the next plan reads the new labels.
+        const lost = describeLostTasks(located, await tools.clusterState(stop), missing)
+        if (lost !== null) throw new AppError('image.unresolved', lost.message, { hint: lost.hint })
         for (const each of missing) skipped.add(each)
       }
-      // The next plan uses the cached state, which must have the new labels.
-      await tools.clusterState(stop)
       return { state: 'done', detail: skipped.size === 0 ? '' : `Skipped ${formatList([...skipped])}` }
     } catch (error) {
       if (stop.aborted) return { state: 'stopped' }
@@ -160,7 +162,7 @@ export const createCopyStep = (
 
 /** Returns the nodes that did not get the image. Throws if that leaves a service without a node. */
 async function distribute(
-  { image, label, services, holders, targets, skipped }: LocatedImage,
+  { image, label, services, holders, untagged, targets, skipped }: LocatedImage,
   tag: string,
   {
     tools,
@@ -179,7 +181,7 @@ async function distribute(
     signal,
   )
   // With the tag, a later plan recognizes the build even if its build node is gone.
-  for (const id of tag.includes('@') ? [] : nodeIds)
+  for (const id of tag.includes('@') ? [] : [...nodeIds, ...untagged.map((node) => node.id)])
     await tagImage(await (await tools.nodeHost(id, signal)).engine(signal), image, signal, {
       repo: tag,
       about: `image ${image}`,

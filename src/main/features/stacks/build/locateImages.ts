@@ -5,12 +5,14 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { withPath, type Json } from '../../../../shared/util/json.ts'
 import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { listImages } from '../../../core/docker/api/images.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listRepoDigests } from '../../../core/images/repoDigests.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { list } from '../../../core/docker/fieldSchemas.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { constraintsOf } from '../storageNode/storageGroups.ts'
@@ -30,6 +32,8 @@ export interface LocatedImage {
   readonly services: readonly NamedSpec[]
   /** The nodes that have the image. A node that does not respond counts if it has the label. */
   readonly holders: readonly SwarmNode[]
+  /** The holders that have the image only under the name of another build. */
+  readonly untagged: readonly SwarmNode[]
   /** The other nodes that could run one of the services, and can receive the image. */
   readonly targets: readonly SwarmNode[]
   /** The other nodes that could run one of the services, with the reason why they cannot receive the image. */
@@ -99,9 +103,15 @@ export function locateImages(
       const [newest] = all
         .filter(({ names }) => names.includes(requested))
         .toSorted((a, b) => b.created - a.created)
-      const current = deployed.get(requested)
-      if (newest === undefined || (current !== undefined && newest.names.includes(current))) return current
-      return newest.names.find((name) => name.startsWith(`${built.repository}@`))
+      if (newest === undefined) return deployed.get(requested)
+      // If the image has a digest, the nodes are labeled with it, even if a service was deployed with the tag.
+      const digests = newest.names.filter((name) => name.startsWith(`${built.repository}@`))
+      const names =
+        digests.length > 0 ? digests : newest.names.filter((name) => name.startsWith(`${built.repository}:`))
+      return (
+        [deployed.get(requested), ...deployed.values()].find((name = '') => names.includes(name)) ??
+        digests[0]
+      )
     }
     const image = built.hasDigest ? requested.replace(/:\w+@/, '@') : (pin() ?? requested)
     const { label, hasDigest } = parseBuiltImage(image) ?? built
@@ -126,6 +136,10 @@ export function locateImages(
       label,
       services: users,
       holders,
+      untagged: holders.filter(({ id }) => {
+        const node = built.hasDigest ? undefined : found.get(id)
+        return typeof node === 'object' && !node.images.some(({ names }) => names.includes(requested))
+      }),
       targets: others.filter((node) => findObstacle(node) === null),
       skipped: others.flatMap((node) =>
         findObstacle(node) === null ? [] : `${node.hostname} (${findObstacle(node)})`,
@@ -142,6 +156,34 @@ export function listEligibleNodes(services: readonly NamedSpec[], nodes: readonl
     ),
   )
   return nodes.filter((node) => eligible.has(node))
+}
+
+/**
+ * Explains why a rollout must not start, if it would stop a task on a node that does not have the image.
+ * @param state has the nodes' labels after the copies
+ * @param reasons such as `node2 (its disk is full)`
+ */
+export function describeLostTasks(
+  { services, label }: Pick<LocatedImage, 'services' | 'label'>,
+  state: ClusterState,
+  reasons: readonly string[],
+): { readonly message: string; readonly hint: string } | null {
+  const lacking = [...state.nodes.values()].filter(({ labels }) => !(label in labels))
+  for (const service of reasons.length === 0 ? [] : services) {
+    const tasks = [...state.tasks.values()].filter(
+      ({ phase, serviceId }) => phase === 'running' && state.services.get(serviceId)?.name === service.name,
+    )
+    const busy = listEligibleNodes([service], lacking).filter(({ id }) =>
+      tasks.some(({ nodeId }) => nodeId === id),
+    )
+    const affected = reasons.filter((each) => busy.some(({ hostname }) => each.startsWith(`${hostname} (`)))
+    if (affected.length > 0)
+      return {
+        message: `${service.name} has a task on ${formatList(affected)}, where its image could not be copied.`,
+        hint: 'The deploy would stop that task. Fix the cause, and deploy again. To deploy without the node, drain it.',
+      }
+  }
+  return null
 }
 
 /** Keeps the service's tasks on the nodes that have `image`, if that is a built image. */

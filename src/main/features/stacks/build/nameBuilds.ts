@@ -1,6 +1,6 @@
 // Names each image of a translated project after its build's inputs, so that unchanged inputs need no build.
 import { isMap, isScalar } from 'yaml'
-import { buildRepositoryOf } from '../../../../shared/apps/localImages.ts'
+import { buildRepositoryOf, isBuildTag } from '../../../../shared/apps/localImages.ts'
 import {
   readProjectRecord,
   REGISTRY_CHOICE,
@@ -112,7 +112,7 @@ export const withPrefix = (error: unknown, sentence: string): unknown =>
 export function withoutBuildNames(source: StackSource): StackSource {
   const builds = readProjectRecord(source)?.builds ?? {}
   return setImages(source, (service, image) =>
-    Object.hasOwn(builds, service) && /_build:[0-9a-f]{12}$/.test(image) ? UNBUILT_IMAGE : undefined,
+    Object.hasOwn(builds, service) && isBuildTag(image) ? UNBUILT_IMAGE : undefined,
   )
 }
 

@@ -13,6 +13,7 @@ import { chooseBuildNode } from '../../images/index.ts'
 import type { PlanDeps, PlanOptions } from '../plan/createDeployPlan.ts'
 import { lookUpImages } from '../plan/lookUpImages.ts'
 import {
+  describeLostTasks,
   listEligibleNodes,
   locateImages,
   readNodeImages,
@@ -86,14 +87,18 @@ export async function planBuiltImages(
       existing.find(({ requested, holders }) => requested === imageOf(spec) && holders.length > 0)?.image ??
         '',
     )
+  const future = {
+    ...state,
+    nodes: new Map(nodes.map((node) => [node.id, withFutureLabels(node, existing)])),
+  }
   return {
     requests: { ...requests, services: services.map((each) => ({ ...each, spec: constrain(each.spec) })) },
-    state: { ...state, nodes: new Map(nodes.map((node) => [node.id, withFutureLabels(node, existing)])) },
+    state: future,
     builds: planned,
     needsCopies: existing.some(
       ({ label, holders, targets }) => targets.length > 0 || holders.some(({ labels }) => !(label in labels)),
     ),
-    findings: existing.flatMap(findProblems),
+    findings: existing.flatMap((each) => findProblems(each, future)),
   }
 }
 
@@ -127,7 +132,8 @@ function withFutureLabels(node: SwarmNode, images: readonly LocatedImage[]): Swa
   }
 }
 
-function findProblems({ services, holders, skipped }: LocatedImage): PlanFinding[] {
+function findProblems(located: LocatedImage, state: ClusterState): PlanFinding[] {
+  const { services, holders, skipped } = located
   const names = formatList(services.map(({ name }) => name))
   const subject = { item: services[0]?.name ?? null, place: null }
   if (holders.length === 0)
@@ -141,6 +147,8 @@ function findProblems({ services, holders, skipped }: LocatedImage): PlanFinding
       },
     ]
   if (skipped.length === 0) return []
+  const lost = describeLostTasks(located, state, skipped)
+  if (lost !== null) return [{ ...subject, ...lost, severity: 'error', code: 'plan.buildNotCopied' }]
   return [
     {
       ...subject,

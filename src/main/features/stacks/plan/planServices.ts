@@ -29,6 +29,7 @@ import { pluralize } from '../../../core/actions/previewText.ts'
 import { hasNewerCredentials, keepsCredentials } from '../deploy/serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
+import { withSameBuild } from '../build/sameBuild.ts'
 import { getRedeployEffect } from './redeployImpact.ts'
 
 interface PlanServicesInput {
@@ -91,7 +92,8 @@ export function planServices({
     const isSameDigest =
       existing !== null && image.includes('@') && imageOf(request.body) === imageOf(existing.spec)
     const keepsPlatforms = reusesImage || (isSameDigest && imageLookup?.failure !== undefined)
-    const body = keepsPlatforms ? withPlatformsOf(existing.spec, request.body) : request.body
+    const resolved = keepsPlatforms ? withPlatformsOf(existing.spec, request.body) : request.body
+    const body = withSameBuild(existing?.spec ?? {}, resolved)
     const isRebuilt = existing !== null && builds.get(existing.id) === 'rebuilt'
     const spec =
       existing === null
