@@ -68,3 +68,37 @@ it('finds an image whose digest the containerd store lists only under another ap
   listed.RepoTags = [other]
   await expect(sync()).rejects.toThrow('A copy started')
 })
+
+it('copies a stack’s image only to nodes that can run one of its services', async () => {
+  const image = localImageName(`shop_build@sha256:${'a'.repeat(64)}`)
+  const [holder, empty] = await Promise.all(
+    [[{ Id: 'sha256:b', RepoTags: [], RepoDigests: [image] }], []].map((listed) =>
+      fakeEngine(bodiesByPath({ '/images/json': listed })),
+    ),
+  )
+  if (!holder || !empty) throw new Error('No engine started.')
+  for (const { close } of [holder, empty]) onTestFinished(close)
+  const hasImage = `node.labels.${versionLabelKey('shop_build', 'a'.repeat(12))}==1`
+  const sync = (...pins: string[]) => {
+    const services = pins.map((pin, index) =>
+      serviceOf(`shop_${index}`, { image, constraints: [pin, hasImage] }),
+    )
+    const tools = {
+      clusterState: async () => ({
+        ...emptyClusterState({ state: 'idle' }),
+        nodes: byId([nodeOf('node1'), nodeOf('node2')]),
+        services: byId(services),
+      }),
+      nodeHost: async (id: string) => fakeHost({ engine: (id === 'id-node1' ? holder : empty).engine }),
+      imageRegistry: () => Promise.reject(new Error('A copy started.')),
+      unreachableNodes: () => new Set<string>(),
+    }
+    return syncImages(
+      { tools, engine: async () => holder.engine, readOnly: false },
+      () => {},
+      new AbortController().signal,
+    )
+  }
+  await sync('node.hostname==node1')
+  await expect(sync('node.hostname==node1', 'node.hostname==node2')).rejects.toThrow('A copy started')
+})

@@ -3,6 +3,10 @@
 // Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
 import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { mayRunWhenStarted } from '../../../../shared/swarm/constraintMatch.ts'
+import { ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -23,6 +27,14 @@ export interface SyncImagesDeps {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 
+interface RequiredImage {
+  readonly app: string
+  readonly image: string
+  readonly label: string
+  /** Set for a stack's image, which goes only to the nodes that can run one of these services. */
+  readonly users?: readonly Service[]
+}
+
 export async function syncImages(
   { readOnly, tools, engine }: SyncImagesDeps,
   log: Log,
@@ -30,7 +42,7 @@ export async function syncImages(
 ): Promise<void> {
   if (readOnly) return
   const { services, nodes } = await tools.clusterState(signal)
-  const requiredImages = appsOf(services.values(), nodes.values()).flatMap(
+  const requiredImages: RequiredImage[] = appsOf(services.values(), nodes.values()).flatMap(
     ({ name, current, versions, next }) =>
       [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
         version?.image.startsWith(localImageName(name)) === true && version.image.includes('@')
@@ -38,9 +50,9 @@ export async function syncImages(
           : [],
       ),
   )
-  for (const [image, [service]] of Map.groupBy(services.values(), (each) => each.image)) {
+  for (const [image, users] of Map.groupBy(services.values(), (each) => each.image)) {
     const built = parseBuiltImage(image)
-    if (built?.hasDigest) requiredImages.push({ app: service?.name ?? '', image, label: built.label })
+    if (built?.hasDigest) requiredImages.push({ app: users[0]?.name ?? '', image, label: built.label, users })
   }
   if (requiredImages.length === 0) return
   const unreachableNodeIds = tools.unreachableNodes()
@@ -54,7 +66,7 @@ export async function syncImages(
       if (digests !== null) digestsByNode.set(node, digests)
     },
   )
-  for (const { app, image, label } of requiredImages) {
+  for (const { app, image, label, users } of requiredImages) {
     const nodesWithImage = [...digestsByNode]
       .filter(([, digests]) => digests.has(image))
       .map(([node]) => node)
@@ -65,7 +77,11 @@ export async function syncImages(
         ? node.labels[label] !== undefined
         : node.os === from.os && node.architecture === from.architecture
     const nodesWithoutImage = [...digestsByNode.keys()].filter(
-      (node) => !nodesWithImage.includes(node) && node.availability === 'active' && isCompatible(node),
+      (node) =>
+        !nodesWithImage.includes(node) &&
+        node.availability === 'active' &&
+        isCompatible(node) &&
+        (users?.some((service) => mayRun(service, node)) ?? true),
     )
     if (nodesWithoutImage.length === 0) continue
     const deadline = withTimeout(signal, COPY_TIMEOUT_MS)
@@ -83,6 +99,12 @@ export async function syncImages(
     })
   }
 }
+
+const mayRun = ({ constraints }: Service, node: SwarmNode): boolean =>
+  mayRunWhenStarted(
+    { constraints: ownConstraints(constraints).filter((each) => !isImageConstraint(each)) },
+    node,
+  )
 
 async function listDigests(
   node: SwarmNode,

@@ -6,11 +6,11 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { pruneLocalImages } from '../../images/index.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
+import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { labelKeyOf } from '../../../../shared/swarm/constraintMatch.ts'
 import { summarizeSpec } from '../../services/index.ts'
 
-const KEPT_REVISIONS = 5
 const TIMEOUT_MS = 20_000
 
 /** Prunes after a successful deploy, before its last update, so that it still holds the stack's lock. */
@@ -23,14 +23,22 @@ export async function* withPrunedBuilds(
 ): AsyncGenerator<StepStatus> {
   const prune = async (signal: AbortSignal): Promise<void> => {
     const engine = await steps.engine(signal)
-    const revisions = tools.stacks.revisions.listAll(swarmId, stack).slice(0, KEPT_REVISIONS)
     // Services of other stacks count too, because a duplicate shares its images with the original.
     const live = await readLiveSwarm(engine, signal, { configs: [] })
+    const name = buildRepositoryOf(stack)
+    const { history, revisions: store } = tools.stacks
+    // Stacks such as `my_app` and `my-app` share a repository.
+    const others = new Set(
+      [...live.services, ...store.newest(swarmId)].flatMap(({ stack: other }) =>
+        other && other !== stack && buildRepositoryOf(other) === name ? other : [],
+      ),
+    )
+    for (const other of others) await history.sync(tools.connection.id, other, signal)
+    const revisions = [stack, ...others].flatMap((each) => selectKeptRevisions(store.listAll(swarmId, each)))
     const images = new Set([
       ...revisions.flatMap(({ document }) => Object.values(document.images)),
       ...live.services.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
     ])
-    const name = buildRepositoryOf(stack)
     // Swarm would stop a task whose node loses a label that its service requires.
     const constraints = live.services.flatMap(({ spec }) => summarizeSpec(spec).constraints)
     const labels = new Set([
