@@ -1,3 +1,4 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { inspect } from 'node:util'
 import { afterEach, describe, expect, it } from 'vitest'
 import { contextFromFiles } from './buildContext.ts'
@@ -112,6 +113,20 @@ describe('a build', () => {
     expect(await build({}, pull)).toBe('sha256:abc')
     expect(done).toEqual(['pulled', 'built with session null'])
     await expect(build({ token: 'x' }, pull)).rejects.toThrow('cannot receive build secrets')
+  })
+
+  it('names the build if the connection is lost', async () => {
+    fake = await fakeEngine(() => undefined)
+    fake.server
+      .removeAllListeners('request')
+      .on('request', (request: IncomingMessage, response: ServerResponse) => {
+        if (request.url?.includes('/build') !== true) return void response.writeHead(404).end()
+        request.resume().on('end', () => response.write('{}\n', () => response.destroy()))
+      })
+    await expect(build()).rejects.toMatchObject({
+      code: 'link.lost',
+      message: 'The build: the connection to Docker was lost.',
+    })
   })
 
   it.each([

@@ -92,7 +92,7 @@ export async function runBuild(
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),
     }
     const response = await startBuild(engine, tar, signal, query)
-    for await (const each of jsonLines(response, signal)) {
+    for await (const each of jsonLines(response, signal, 'the build')) {
       const { aux, stream } = streamMessage.parse(each)
       if (typeof aux === 'string') progress.read(Buffer.from(aux, 'base64'))
       else if (aux?.ID) id = aux.ID
@@ -106,7 +106,7 @@ export async function runBuild(
     // The log also gets an error's cause, so the original error must not hold a secret either.
     if (error instanceof Error)
       for (const key of ['stack', 'message'] as const) Reflect.set(error, key, mask(error[key] ?? ''))
-    const appError = toSwarmError(error, `the build of ${image}`)
+    const appError = toSwarmError(error, 'the build')
     // If the Dockerfile is invalid, Docker rejects the request before any step runs. Report that as a build
     // error.
     throw appError.code === 'engine.invalid' || /dockerfile/i.test(appError.message)
@@ -141,7 +141,7 @@ export async function pushImage(
       tag: tag ?? 'latest',
       registryAuth: registryAuth ?? Buffer.from('{}').toString('base64url'),
     })
-    for await (const each of jsonLines(response, signal)) {
+    for await (const each of jsonLines(response, signal, `the push of ${image}`)) {
       const { status: text, id, aux, progressDetail: sent } = streamMessage.parse(each)
       const status = text === 'Pushing' ? formatPushProgress(sent) : text
       if (status && lastStatus.get(id ?? '') !== status) log(id ? `${id}: ${status}` : status)

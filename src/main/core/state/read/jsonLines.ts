@@ -10,6 +10,7 @@ import { toSwarmError } from '../../docker/swarmError.ts'
 export async function* jsonLines(
   stream: Readable,
   signal: AbortSignal,
+  subject = 'the events',
 ): AsyncGenerator<unknown, void, undefined> {
   const decoder = new TextDecoder()
   let rest = ''
@@ -23,7 +24,7 @@ export async function* jsonLines(
     if (rest.trim() !== '') yield parse(rest)
   } catch (error) {
     if (signal.aborted) return
-    throw toSwarmError(error, 'the events')
+    throw toSwarmError(error, subject)
   } finally {
     stream.destroy()
   }
