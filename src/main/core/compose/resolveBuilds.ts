@@ -16,6 +16,8 @@ export interface ResolvedBuild {
   readonly args: Record<string, string>
   /** The values of the secret variables that the arguments contain. */
   readonly hidden?: readonly string[]
+  /** A secret has a `file`, or the `value` of its variable if that is set. */
+  readonly secrets?: ReadonlyArray<{ readonly id: string; readonly file?: string; readonly value?: string }>
 }
 
 /** Returns the builds by service. */
@@ -36,6 +38,13 @@ export function readBuilds({ trees, variables }: LoadedFiles): Map<string, Resol
       const value = variables.lookup(name)
       return value && mayBeSecret(name, value) && args.some(([, arg]) => arg.includes(value)) ? value : []
     })
+    const secrets = itemsOf(at(build, 'secrets')).map((item) => {
+      const [id = '', file, name] = ['id', 'file', 'environment'].map(
+        (field) => textOf(at(item, field)) || undefined,
+      )
+      if (name !== undefined) variables.recordUse(name, null, placeOf(item.span))
+      return { id, ...optionalField('file', file), ...optionalField('value', name && variables.lookup(name)) }
+    })
     const resolved: ResolvedBuild = {
       context: read('context') ?? '.',
       dockerfile: read('dockerfile') ?? 'Dockerfile',
@@ -43,6 +52,7 @@ export function readBuilds({ trees, variables }: LoadedFiles): Map<string, Resol
       ...optionalField('target', read('target')),
       args: Object.fromEntries(args),
       ...(hidden.length > 0 && { hidden }),
+      ...(secrets.length > 0 && { secrets }),
     }
     return [key, resolved] as const
   })

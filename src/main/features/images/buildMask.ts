@@ -4,7 +4,7 @@ import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 
 export interface BuildValues {
   readonly args: Readonly<Record<string, string>>
-  readonly secrets: Readonly<Record<string, string>>
+  readonly secrets: Readonly<Record<string, string | Buffer>>
   /** Secret values that the arguments contain, whatever their names. */
   readonly hidden?: readonly string[] | undefined
 }
@@ -15,7 +15,7 @@ const MIN_LENGTH = 4
 /** Apply the mask to whole lines, before they are shortened. */
 export function createBuildMask({ args, secrets, hidden = [] }: BuildValues): (text: string) => string {
   const secretArgs = Object.entries(args).flatMap(([name, value]) => (mayBeSecret(name, value) ? value : []))
-  const forms = [...secretArgs, ...Object.values(secrets), ...hidden]
+  const forms = [...secretArgs, ...Object.values(secrets).map(String), ...hidden]
     .flatMap((value) => value.split(/[\r\n]+/).map((line) => line.trim()))
     .filter((line) => line.length >= MIN_LENGTH)
     // BuildKit quotes values in its errors, and tools encode them in URLs.

@@ -11,7 +11,7 @@ export interface SessionProviders {
   /** Returns the credentials for a host such as `registry-1.docker.io`. Null makes BuildKit pull anonymously. */
   login(host: string): { readonly username: string; readonly password: string } | null
   /** Takes the ID from `RUN --mount=type=secret,id=…`. Returns null for an unknown secret. */
-  secret(id: string): string | null
+  secret(id: string): string | Buffer | null
 }
 
 export interface BuildSession {

@@ -262,8 +262,8 @@ describe('a service that Swarm cannot run', () => {
     ['runtime: nvidia', '“runtime”'],
     ['pre_start: [{ command: migrate }]', '“pre_start”'],
     [
-      'build: { secrets: [a], ssh: [default], additional_contexts: { a: b } }',
-      '“build.secrets”, “build.ssh” and “build.additional_contexts”',
+      'build: { ssh: [default], additional_contexts: { a: b } }',
+      '“build.ssh” and “build.additional_contexts”',
     ],
   ])('is refused, left out or accepted: %s', (setting, needs) => {
     const refused = translate(text(setting))

@@ -1,6 +1,6 @@
 // Reads the build contexts of a project from its folder, its commit or its uploaded files, and hashes them.
 import { createHash } from 'node:crypto'
-import { stat } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { dirname, posix, resolve } from 'node:path'
 import type { ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -12,7 +12,7 @@ import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { expandPath, isInsideFolder } from '../../../core/platform/paths.ts'
-import { readTextFile } from '../../../core/platform/textFiles.ts'
+import { decodeTextFile } from '../../../core/platform/textFiles.ts'
 import {
   applyIgnoreFile,
   contextFromFiles,
@@ -39,6 +39,9 @@ export interface BuildInput {
 /** Throws AppError `input.invalid` if the context or the Dockerfile is missing. */
 export type ReadContext = (build: ResolvedBuild) => Promise<BuildInput>
 
+/** Returns the values by ID. Throws AppError `input.invalid` if a file is missing. */
+type ReadSecrets = (build: ResolvedBuild) => Promise<Record<string, Buffer>>
+
 /** The name for a Dockerfile that is inline or outside of the context. */
 const ADDED_DOCKERFILE = '.swarmdeck.Dockerfile'
 
@@ -46,22 +49,24 @@ const ADDED_DOCKERFILE = '.swarmdeck.Dockerfile'
 export async function withContexts<T>(
   { source, kind, git }: ContextOrigin,
   signal: AbortSignal,
-  work: (read: ReadContext) => Promise<T>,
+  work: (read: ReadContext, readSecrets: ReadSecrets) => Promise<T>,
 ): Promise<T> {
+  const run = (files: ProjectFiles) =>
+    work(createReader(files), createSecretReader(files, uploadedFiles(source)))
   if (kind === 'folder' && source.origin !== undefined)
-    return work(createReader(folderFiles(source.origin.folder, null, NO_GIT_INDEX, signal)))
-  if (kind !== 'git' || source.git === undefined) return work(createReader(uploadedFiles(source)))
+    return run(folderFiles(source.origin.folder, null, NO_GIT_INDEX, signal))
+  if (kind !== 'git' || source.git === undefined) return run(uploadedFiles(source))
   const location = { ...source.git, ref: source.git.commit, withSubmodulesAndLfs: true }
   return withClone(location, git, signal, async (target, root, _, index) => {
     const folder = (await stat(target)).isFile() ? dirname(target) : target
-    return work(createReader(folderFiles(folder, root, index, signal)))
+    return run(folderFiles(folder, root, index, signal))
   })
 }
 
 /** Paths are relative to the project's folder. Both functions return null if the path does not exist. */
 interface ProjectFiles {
   readFolder(path: string, dockerfile: string): Promise<BuildContext | null>
-  readText(path: string): Promise<string | null>
+  readBytes(path: string): Promise<Buffer | null>
 }
 
 const createReader =
@@ -73,14 +78,32 @@ const createReader =
     let context = await files.readFolder(build.context, dockerfile)
     if (context === null) throw notFoundError(`build context ${build.context}`)
     if (dockerfile === ADDED_DOCKERFILE) {
+      const fullPath = isAbsoluteLocalPath(path) ? path : posix.join(build.context, path)
       const text =
-        build.inline ??
-        (await files.readText(isAbsoluteLocalPath(path) ? path : posix.join(build.context, path)))
+        build.inline ?? (await files.readBytes(fullPath).then((bytes) => bytes && decodeTextFile(bytes)))
       if (text === null) throw notFoundError(`Dockerfile ${path}`)
       context = withFile(context, { path: dockerfile, text, encoding: 'utf8' })
     }
     await readDockerfile(context, dockerfile)
     return { context: await applyIgnoreFile(context, dockerfile), dockerfile }
+  }
+
+/** A file that is not committed can be added to the stack's files. BuildKit reports an unset secret if it is required. */
+const createSecretReader =
+  (files: ProjectFiles, added: ProjectFiles): ReadSecrets =>
+  async ({ secrets = [] }) => {
+    const values: Record<string, Buffer> = {}
+    for (const { id, file, value } of secrets) {
+      if (value !== undefined) values[id] = Buffer.from(value)
+      if (file === undefined) continue
+      const bytes = (await files.readBytes(file)) ?? (await added.readBytes(file))
+      if (bytes === null)
+        throw new AppError('input.invalid', `The file ${file} of the build secret ${id} cannot be read.`, {
+          hint: 'Check its path and permissions, or read the secret from a variable with “environment”.',
+        })
+      values[id] = bytes
+    }
+    return values
   }
 
 /** @param root the clone, outside of which a commit must not read anything. Null for an admin's own folder. */
@@ -103,9 +126,9 @@ function folderFiles(
       const found = await locate(path)
       return found === null ? null : contextFromFolder(found, signal, { dockerfile, index })
     },
-    readText: async (path) => {
+    readBytes: async (path) => {
       const found = await locate(path)
-      return found === null ? null : readTextFile(found)
+      return found === null ? null : readFile(found).catch(() => null)
     },
   }
 }
@@ -118,7 +141,10 @@ function uploadedFiles({ files, compose }: StackSource): ProjectFiles {
       const inside = files.filter((file) => file.path.startsWith(prefix))
       return inside.length === 0 ? null : getSubcontext(contextFromFiles(inside), prefix)
     },
-    readText: async (path) => files.find((file) => file.path === locate(path))?.text ?? null,
+    readBytes: async (path) => {
+      const file = files.find((each) => each.path === locate(path))
+      return file === undefined ? null : Buffer.from(file.text, file.encoding)
+    },
   }
 }
 

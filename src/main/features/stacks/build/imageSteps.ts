@@ -92,7 +92,7 @@ async function buildImage(
   const engine = await host.engine(signal)
   // This tag also keeps the image in the containerd store after a rebuild has taken its name.
   const uniqueTag = `${image}-${randomUUID().slice(0, 8)}`
-  await withContexts(origin, signal, async (read) => {
+  await withContexts(origin, signal, async (read, readSecrets) => {
     const input = await read(settings)
     const { target, args, hidden } = settings
     const options = {
@@ -101,7 +101,7 @@ async function buildImage(
       args,
       hidden,
       image: uniqueTag,
-      secrets: {},
+      secrets: await readSecrets(settings),
       node: node.hostname,
       pull: pullsBases,
     }

@@ -8,6 +8,7 @@ import { loadStack } from '../../../core/compose/loadStack.ts'
 import { readRepository } from '../files/readRepository.ts'
 import { readStackFolder } from '../files/readStackFolder.ts'
 import { translateProject } from '../files/translateProject.ts'
+import { withContexts } from './buildContexts.ts'
 import { nameBuilds, withoutBuildNames } from './nameBuilds.ts'
 
 const { signal } = new AbortController()
@@ -146,4 +147,39 @@ test('a secret variable stays hidden in an argument with another name', async ()
   const project = upload({ ...files, ...withBuild('{ context: web, args: ["NPM=x-${TOKEN}-${MODE}"] }') })
   const { builds } = await name({ ...project, env: { TOKEN: 'abc123', MODE: 'production' } })
   expect(builds[0]?.settings.hidden).toEqual(['abc123'])
+})
+
+const withSecret = (file: string) => ({
+  ...files,
+  'compose.yaml': `services: { web: { build: { context: web, secrets: [a] } } }\nsecrets: { a: { file: "${file}" } }`,
+})
+async function readSecret(source: StackSource): Promise<Buffer | undefined> {
+  const { origin, settings } = (await name(source)).builds[0] ?? expect.fail('no build')
+  return (await withContexts(origin, signal, (_, readSecrets) => readSecrets(settings)))['a']
+}
+
+test('a build secret arrives unchanged, and is no part of the name', async () => {
+  const project = createProjectFolder('shop', { ...withSecret('../token'), '../token': 'a\r\n' })
+  const source = await readStackFolder(project.folder, signal)
+  expect(String(await readSecret(source))).toBe('a\r\n')
+  expect(await imageOf({ ...withSecret('token'), token: 'a' })).toBe(await imageOf({}))
+  expect(String(await readSecret(upload({ ...withSecret('token'), token: 'b' })))).toBe('b')
+  await expect(readSecret(upload(withSecret(join(project.folder, '../token'))))).rejects.toThrow(
+    'cannot be read',
+  )
+})
+
+test('a commit cannot read a build secret from outside its repository', { tags: 'posix' }, async () => {
+  const outside = join(createProjectFolder('private', { token: 'private' }).folder, 'token')
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const readCommitted = async (file: string, added: Files = {}) => {
+    repository.commit('Build', { ...withSecret(file), token: 'committed', link: { link: outside } })
+    const { source } = await readRepository({ url: repository.url, ref: '', path: '' }, git, signal)
+    return String(await readSecret({ ...source, files: [...source.files, ...upload(added).files] }))
+  }
+  expect(await readCommitted('token')).toBe('committed')
+  expect(await readCommitted('untracked', { untracked: 'added' })).toBe('added')
+  for (const file of [outside, 'link', '~/.npmrc'])
+    await expect(readCommitted(file)).rejects.toThrow('is outside the repository')
 })

@@ -11,14 +11,15 @@ import {
   type PlainValue,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { definitionsOf, dropEverywhere, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
+import { dropBuildSecrets, readBuildSecrets } from './buildSecrets.ts'
 
 type BuildSection = Readonly<Record<string, PlainValue>>
 
 /** Keys that Swarmdeck supports, or that do not change the image. */
 const HARMLESS_KEYS =
-  /^(context|dockerfile(_inline)?|target|args|cache_(from|to)|no_cache|pull|tags|provenance|sbom|x-.*)$/
+  /^(context|dockerfile(_inline)?|target|args|secrets|cache_(from|to)|no_cache|pull|tags|provenance|sbom|x-.*)$/
 
-/** Merges the service's `build` sections. Later files win, except that arguments are combined. */
+/** Merges the service's `build` sections. Later files win, except that arguments and secrets are combined. */
 export function buildSectionOf(context: RuleContext): BuildSection | null {
   const sections = definitionsOf(context).flatMap(({ node }) => {
     if (!hasKey(node, 'build')) return []
@@ -29,7 +30,11 @@ export function buildSectionOf(context: RuleContext): BuildSection | null {
   })
   if (sections.length === 0) return null
   const merged = Object.fromEntries(sections.flatMap((section) => Object.entries(section)))
-  return { ...merged, args: sections.flatMap(({ args }) => listArguments(args)) }
+  return {
+    ...merged,
+    args: sections.flatMap(({ args }) => listArguments(args)),
+    secrets: sections.flatMap(({ secrets = null }) => (isList(secrets) ? secrets : [])),
+  }
 }
 
 function listArguments(args: PlainValue = null): readonly PlainValue[] {
@@ -60,6 +65,7 @@ export function recordBuild(context: RuleContext): void {
     inline: read('dockerfile_inline'),
     target: read('target'),
     args: listArguments(section['args']).filter((each) => typeof each === 'string'),
+    secrets: readBuildSecrets(context, section['secrets']),
   }
   stack.builds.set(service ?? '', build)
 }
@@ -69,6 +75,7 @@ export function adaptBuild(context: RuleContext): void {
   const having = (key: string) => definitionsOf(context).filter(({ node }) => hasKey(node, key))
   const build = stack.builds.get(service ?? '')
   const isBuilt = stack.asProject !== undefined && stack.project === undefined
+  if (isBuilt) dropBuildSecrets(context)
   if (build === undefined || context !== (having('build')[0] ?? (isBuilt ? definitionsOf(context)[0] : null)))
     return
   const named = having('image').findLast(({ node }) => textIn(node, 'image'))

@@ -23,7 +23,6 @@ const REQUIREMENTS: readonly (readonly [path: string, value: RegExp])[] = [
   ['networks.*.ipv6_address', ANY],
   ['runtime', /^(?!runc$)./],
   ['pre_start', ANY],
-  ['build.secrets', ANY],
   ['build.ssh', ANY],
   ['build.additional_contexts', ANY],
 ]
@@ -63,7 +62,9 @@ export function adaptUnrunnable(context: RuleContext): boolean {
         ? ''
         : context.stack.project
           ? 'The project can stay on Compose.'
-          : `Leave ${name} out and run it with Compose, or ${isRemote ? 'clone the repository into the project' : `deploy it without ${needs}`}.`,
+          : found.some(({ path }) => path.join('.') === 'build.ssh')
+            ? 'Build the image elsewhere and use “image”, or pass a token with “build.secrets”.'
+            : `Leave ${name} out and run it with Compose, or ${isRemote ? 'clone the repository into the project' : `deploy it without ${needs}`}.`,
     switchable: false,
     ways: [
       { id: 'refuse', label: 'Do not deploy the project' },
