@@ -31,6 +31,7 @@ export interface BuildOptions extends BuildValues {
   readonly dockerfile: string
   readonly target: string | undefined
   readonly image: string
+  readonly labels?: Readonly<Record<string, string>>
   /** If true, the build pulls its base images even if the node has them. */
   readonly pull?: boolean
   /** Credentials by registry host. Docker Hub's key is `docker.io`. */
@@ -52,7 +53,7 @@ export async function runBuild(
   log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
-  const { context, dockerfile, target, args, image, logins, secrets, node } = build
+  const { context, dockerfile, target, args, image, labels = {}, logins, secrets, node } = build
   // Imported on first use, so that loading gRPC and protobuf does not slow down startup.
   const { BuildProgress } = await import('./buildProgress.ts')
   const { openBuildSession } = await import('./buildSession.ts')
@@ -90,6 +91,7 @@ export async function runBuild(
       dockerfile,
       ...(target === undefined || target === '' ? {} : { target }),
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),
+      ...(Object.keys(labels).length === 0 ? {} : { labels: JSON.stringify(labels) }),
     }
     const response = await startBuild(engine, tar, signal, query)
     for await (const each of jsonLines(response, signal, 'the build')) {

@@ -1,5 +1,5 @@
 // Reads the build contexts of a project from its folder, its commit or its uploaded files, and hashes them.
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { dirname, posix, resolve } from 'node:path'
 import type { ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
@@ -7,6 +7,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
+import { isCopiedBy, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
 import type { ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
@@ -80,7 +81,7 @@ const createReader =
     if (dockerfile === ADDED_DOCKERFILE) {
       const fullPath = isAbsoluteLocalPath(path) ? path : posix.join(build.context, path)
       const text =
-        build.inline ?? (await files.readBytes(fullPath).then((bytes) => bytes && decodeTextFile(bytes)))
+        build.inline ?? (await files.readBytes(fullPath).then((bytes) => (bytes === null ? null : decodeTextFile(bytes))))
       if (text === null) throw notFoundError(`Dockerfile ${path}`)
       context = withFile(context, { path: dockerfile, text, encoding: 'utf8' })
     }
@@ -157,6 +158,8 @@ export interface BuildDigest {
   readonly hash: string
   /** Found while hashing, so that the context is read only once. */
   readonly crlfScripts: readonly string[]
+  /** By destination of `COPY`, a hash of the copied files. Null if they do not all come from the context. */
+  readonly copies: ReadonlyMap<string, string | null>
 }
 
 /**
@@ -169,17 +172,33 @@ export async function hashBuild(
 ): Promise<BuildDigest> {
   const crlfScripts: string[] = []
   const hash = createHash('sha256').update(stableStringify([dockerfile, target ?? '', args]))
+  const stages = readDockerfileStages(await readDockerfile(context, dockerfile), target, args)
+  const copies = [...Map.groupBy(stages?.copies ?? [], (each) => each.destination)].flatMap(
+    ([destination, all]) => {
+      const isKnown = all.every(({ sources }) => sources.length > 0 && !sources.join().includes('$'))
+      const sources = all.flatMap((each) => each.sources)
+      return destination === null
+        ? []
+        : { destination, sources, isKnown, hash: createHash('sha256').update(destination) }
+    },
+  )
   for (const { path, mode, content } of context.entries.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
     signal.throwIfAborted()
     if (/(^|\/)\.git(\/|$)/.test(path)) continue
-    hash.update(JSON.stringify([path, mode & 0o755, content]))
+    const matching = copies.filter(({ sources }) => sources.some((source) => isCopiedBy(source, path)))
+    const hashes = [hash, ...matching.map((each) => each.hash)]
+    for (const each of hashes) each.update(JSON.stringify([path, mode & 0o755, content]))
     if (content.kind !== 'file') continue
     let isFirstChunk = true
     for await (const chunk of content.read()) {
       if (isFirstChunk && isCrlfScript(path, chunk)) crlfScripts.push(posix.join(folder, path))
       isFirstChunk = false
-      hash.update(chunk)
+      for (const each of hashes) each.update(chunk)
     }
   }
-  return { hash: hash.digest('hex').slice(0, 12), crlfScripts }
+  const finish = (each: Hash): string => each.digest('hex').slice(0, 12)
+  const byDestination = copies.map(
+    (each) => [each.destination, each.isKnown ? finish(each.hash) : null] as const,
+  )
+  return { hash: finish(hash), crlfScripts, copies: new Map(byDestination) }
 }

@@ -83,7 +83,7 @@ function createBuildStep(build: PlannedBuild, isOneOfSeveral: boolean, tools: Ac
 
 /** Tags the image last, because a plan treats any image with that tag as a finished build. */
 async function buildImage(
-  { image, hash, settings, origin, node, pullsBases }: PlannedBuild,
+  { image, hash, settings, origin, node, pullsBases, labels }: PlannedBuild,
   host: Host,
   tools: ActionTools,
   log: (line: string) => void,
@@ -100,6 +100,7 @@ async function buildImage(
       target,
       args,
       hidden,
+      labels,
       image: uniqueTag,
       secrets: await readSecrets(settings),
       node: node.hostname,

@@ -13,7 +13,10 @@ const services = [
     spec: { Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: { ContainerSpec: { Image: TAG } } },
   },
 ]
-const withImage = (created: number, ...names: string[]) => ({ canTunnel: true, images: [{ created, names }] })
+const withImage = (created: number, ...names: string[]) => ({
+  canTunnel: true,
+  images: [{ created, names, labels: {} }],
+})
 const empty = { canTunnel: true, images: [] }
 
 function locate(

@@ -11,7 +11,7 @@ import { listImages } from '../../../core/docker/api/images.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listRepoDigests } from '../../../core/images/repoDigests.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { list } from '../../../core/docker/fieldSchemas.ts'
+import { labelMap, list } from '../../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
@@ -53,9 +53,16 @@ const CONCURRENCY = 8
 const CONSTRAINTS = ['TaskTemplate', 'Placement', 'Constraints'] as const
 
 const imageSchema = z
-  .object({ Id: z.string(), Created: z.number(), RepoTags: list(z.string()), RepoDigests: list(z.string()) })
-  .transform(({ Id: id, Created: created, RepoTags: tags, RepoDigests: digests }) => ({
+  .object({
+    Id: z.string(),
+    Created: z.number(),
+    RepoTags: list(z.string()),
+    RepoDigests: list(z.string()),
+    Labels: labelMap,
+  })
+  .transform(({ Id: id, Created: created, RepoTags: tags, RepoDigests: digests, Labels: labels }) => ({
     created,
+    labels,
     names: [...tags, ...listRepoDigests({ id, tags, digests })],
   }))
 type Image = z.infer<typeof imageSchema>
@@ -87,6 +94,9 @@ export async function readNodeImages(
   return found
 }
 
+export const listAllImages = (found: NodeImages): Image[] =>
+  [...found.values()].flatMap((each) => (typeof each === 'string' ? [] : each.images))
+
 /** @param deployed the references with which running services use each tag, in case no node that responds has it */
 export function locateImages(
   services: readonly NamedSpec[],
@@ -94,7 +104,7 @@ export function locateImages(
   found: NodeImages,
   deployed: ReadonlyMap<string, string> = new Map(),
 ): LocatedImage[] {
-  const all = [...found.values()].flatMap((each) => (typeof each === 'string' ? [] : each.images))
+  const all = listAllImages(found)
   return [...Map.groupBy(services, ({ spec }) => imageOf(spec))].flatMap(([requested, users]) => {
     const built = parseBuiltImage(requested)
     if (built === null) return []

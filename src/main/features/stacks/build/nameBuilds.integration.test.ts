@@ -183,3 +183,15 @@ test('a commit cannot read a build secret from outside its repository', { tags: 
   for (const file of [outside, 'link', '~/.npmrc'])
     await expect(readCommitted(file)).rejects.toThrow('is outside the repository')
 })
+
+test('the hash of a COPY follows only its sources, and is unknown for another stage', async () => {
+  const copiesOf = async (changes: Files) => {
+    const dockerfile = 'FROM a AS tools\nFROM b\nWORKDIR /app\nCOPY public public/\nCOPY --from=tools /x /x'
+    const project = { ...files, 'web/Dockerfile': dockerfile, 'web/public/a.css': 'a', ...changes }
+    return Object.fromEntries((await name(upload(project))).builds[0]?.copies ?? [])
+  }
+  const before = await copiesOf({})
+  expect(before).toEqual({ '/app/public': expect.any(String), '/x': null })
+  expect(await copiesOf({ 'web/a.txt': 'b' })).toEqual(before)
+  expect(await copiesOf({ 'web/public/a.css': 'b' })).not.toEqual(before)
+})

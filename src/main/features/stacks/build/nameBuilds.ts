@@ -65,10 +65,10 @@ export async function nameBuilds(
   const registry = record.choices[REGISTRY_CHOICE]?.text?.trim().replace(/\/$/, '') ?? ''
   const builds = new Map<string, ImageBuild>()
   for (const [index, [service, build]] of settings.entries()) {
-    const { hash = '', crlfScripts = [] } = hashes[index] ?? {}
+    const { hash = '', crlfScripts = [], copies = new Map() } = hashes[index] ?? {}
     const image = `${imageName(buildRepositoryOf(stack), registry)}:${hash}`
     const services = [...(builds.get(hash)?.services ?? []), service]
-    builds.set(hash, { image, hash, crlfScripts, services, settings: build, origin })
+    builds.set(hash, { image, hash, crlfScripts, copies, services, settings: build, origin })
   }
   const all = [...builds.values()]
   const findImage = (service: string) => all.find(({ services }) => services.includes(service))?.image

@@ -12,8 +12,10 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { chooseBuildNode } from '../../images/index.ts'
 import type { PlanDeps, PlanOptions } from '../plan/createDeployPlan.ts'
 import { lookUpImages } from '../plan/lookUpImages.ts'
+import { COPIES_LABEL, listHiddenCopies, warnAboutHiddenCopies } from './hiddenCopies.ts'
 import {
   describeLostTasks,
+  listAllImages,
   listEligibleNodes,
   locateImages,
   readNodeImages,
@@ -23,10 +25,12 @@ import {
   type NamedSpec,
 } from './locateImages.ts'
 import type { ImageBuild } from './nameBuilds.ts'
+import { isSameImage } from './sameBuild.ts'
 
 export interface PlannedBuild extends ImageBuild {
   readonly node: SwarmNode
   readonly pullsBases: boolean
+  readonly labels: Readonly<Record<string, string>>
 }
 
 export interface ImageWork {
@@ -72,7 +76,11 @@ export async function planBuiltImages(
     .filter(({ image }) => rebuild || isMissing(image))
     .map((build) => {
       const users = services.filter(({ key }) => build.services.includes(key))
-      return { ...build, node: chooseNode(users, state, found), pullsBases: rebuild }
+      const hashes = users.flatMap(({ spec }) =>
+        listHiddenCopies(spec, build).flatMap(({ hash }) => hash ?? []),
+      )
+      const labels: PlannedBuild['labels'] = hashes.length === 0 ? {} : { [COPIES_LABEL]: [...new Set(hashes)].toSorted().join() }
+      return { ...build, node: chooseNode(users, state, found), pullsBases: rebuild, labels }
     })
 
   const existing = located.filter(({ requested }) => !planned.some(({ image }) => image === requested))
@@ -87,6 +95,13 @@ export async function planBuiltImages(
       existing.find(({ requested, holders }) => requested === imageOf(spec) && holders.length > 0)?.image ??
         '',
     )
+  const hidden = services.flatMap((service) => {
+    const build = builds.find((each) => each.services.includes(service.key))
+    const spec = live.services.find(({ name }) => name === service.name)?.spec
+    if (!build || !spec || isSameImage(imageOf(spec), imageCache.get(build.image)?.image ?? '')) return []
+    const current = listAllImages(found).find(({ names }) => names.includes(imageOf(spec)))
+    return warnAboutHiddenCopies(service, build, { spec, hashes: current?.labels[COPIES_LABEL] ?? '' })
+  })
   const future = {
     ...state,
     nodes: new Map(nodes.map((node) => [node.id, withFutureLabels(node, existing)])),
@@ -98,7 +113,7 @@ export async function planBuiltImages(
     needsCopies: existing.some(
       ({ label, holders, targets }) => targets.length > 0 || holders.some(({ labels }) => !(label in labels)),
     ),
-    findings: existing.flatMap((each) => findProblems(each, future)),
+    findings: [...existing.flatMap((each) => findProblems(each, future)), ...hidden],
   }
 }
 

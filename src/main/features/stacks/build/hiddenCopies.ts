@@ -1,0 +1,38 @@
+// Docker fills a volume from the image only while the volume is empty, so it hides the files of later builds.
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { folderLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import type { BuildDigest } from './buildContexts.ts'
+import type { NamedSpec } from './locateImages.ts'
+
+/** The image label with the hashes of the files that a build copied to its volumes' targets. */
+export const COPIES_LABEL = 'swarmdeck.copies'
+
+const mountsOf = (spec: ServiceSpec): readonly MountSpec[] => spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
+
+/** Leaves out a volume that replaces a folder, because `planVolumeFiles` compares its files. */
+export const listHiddenCopies = (spec: ServiceSpec, { copies }: Pick<BuildDigest, 'copies'>) =>
+  mountsOf(spec).flatMap(({ Type, Source: volume, Target, VolumeOptions }) => {
+    const target = Target?.replace(/\/+$/, '') ?? ''
+    const hash = copies.get(target)
+    const isPlainVolume = Type === 'volume' && VolumeOptions?.Labels?.[folderLabel] === undefined
+    return isPlainVolume && volume && hash !== undefined ? { volume, target, hash } : []
+  })
+
+/** @param current the service's deployed spec, and the `COPIES_LABEL` of its image */
+export const warnAboutHiddenCopies = (
+  { name, spec }: NamedSpec,
+  build: Pick<BuildDigest, 'copies'>,
+  current: { readonly spec: ServiceSpec; readonly hashes: string },
+): PlanFinding[] =>
+  listHiddenCopies(spec, build)
+    .filter(({ volume }) => mountsOf(current.spec).some(({ Source }) => Source === volume))
+    .filter(({ hash }) => hash === null || !current.hashes.includes(hash))
+    .map(({ volume, target }) => ({
+      severity: 'warning',
+      code: 'plan.volumeHidesBuild',
+      message: `The volume ${volume} keeps its old files, so the new build’s files in ${target} are not used.`,
+      hint: 'Remove the mount, or copy the files when the container starts. If the volume holds data, ignore this.',
+      item: name,
+      place: null,
+    }))
