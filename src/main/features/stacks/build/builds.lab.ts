@@ -1,5 +1,5 @@
 // Builds a project's images on a real swarm without a registry, and requests its page from outside.
-import { readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
@@ -42,6 +42,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
   ]
   const countImages = async (node: number, stack: string) =>
     Number(await docker(node, `images -q '127.0.0.1:47271/${stack}_build' | sort -u | wc -l`))
+  const editKeys = (script: string) => lab.exec('node2', 'sed', '-i', script, '/root/.ssh/authorized_keys')
   /** Returns the nodes' numbers and pages. */
   async function visit(path = 'page.txt'): Promise<Record<string, string>> {
     const pages = await Promise.all(
@@ -57,6 +58,14 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     return Object.fromEntries(pages.flat())
   }
   const page = async (path?: string) => Object.values(await visit(path)).join()
+  async function readTime(path: string): Promise<number> {
+    const [node] = Object.keys(await visit())
+    const seconds = await docker(
+      Number(node),
+      `cp -q $(docker ps -qf name=_web):/www/${path} /tmp/copy && stat -c %Y /tmp/copy`,
+    )
+    return Number(seconds) * 1000
+  }
   async function succeed(running: Promise<{ code: number; out: string; err: string }>) {
     const { code, out, err } = await running
     expect(code, out + err).toBe(0)
@@ -221,7 +230,6 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     project.write({ 'compose.yaml': compose(', placement: { constraints: [node.hostname == node1] }') })
     await succeed(project.run('up'))
     project.write({ 'compose.yaml': compose(', placement: { constraints: [node.hostname == node2] }') })
-    const editKeys = (script: string) => lab.exec('node2', 'sed', '-i', script, '/root/.ssh/authorized_keys')
     await editKeys('s/^/permitlisten="1" /')
     onTestFinished(async () => void (await editKeys('s/^permitlisten="1" //')))
     const { code, err } = await project.run('up')
@@ -230,12 +238,127 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(await visit()).toEqual({ 1: 'one' })
   })
 
+  test('changes nothing if a node with a task does not get the image, until it is drained', async () => {
+    const project = create('partial')
+    project.write({ 'compose.yaml': compose(', mode: global') })
+    await succeed(project.run('up'))
+    await editKeys('s/^/permitlisten="1" /')
+    onTestFinished(async () => void (await editKeys('s/^permitlisten="1" //')))
+    project.write({ 'web/page.txt': 'two' })
+    const refuse = async (nodes?: number[]) => {
+      const { code, out, err } = await project.run('up', labTerminal(lab, nodes))
+      expect(code, out + err).toBe(1)
+      expect(out + err).toContain('partial_web has a task on node2')
+      expect(await visit()).toEqual({ 1: 'one', 2: 'one', 3: 'one' })
+    }
+    await refuse()
+    // The image is built by now, and no copy is even attempted without node2's host key.
+    await refuse([1, 3])
+    await docker(1, 'node update --availability drain node2')
+    await succeed(project.run('up'))
+    await expect.poll(() => visit()).toEqual({ 1: 'two', 3: 'two' })
+  })
+
+  test('repairs a service that was deployed with the tag of its build', async () => {
+    const project = create('tagged')
+    await succeed(project.run('up'))
+    const inspect = (format: string) => docker(1, `service inspect tagged_web --format '${format}'`)
+    const tag = await inspect('{{index .Spec.Labels "com.docker.stack.image"}}')
+    const constraint = await inspect('{{index .Spec.TaskTemplate.Placement.Constraints 0}}')
+    const unmet = `node.labels.swarmdeck.app.tagged_build.${tag.slice(-12)}==1`
+    for (const flags of ['', `--constraint-add ${unmet}`]) {
+      await docker(
+        1,
+        `service update -d --no-resolve-image --image ${tag} --constraint-rm ${constraint} ${flags} tagged_web`,
+      )
+      await expect.poll(() => page(), { timeout: 60_000 }).toBe(flags === '' ? 'one' : '')
+      await expect.poll(() => docker(1, 'service ps tagged_web --format {{.Image}} | head -1')).toBe(tag)
+      await succeed(project.run('up --yes'))
+      expect(await page()).toBe('one')
+    }
+  })
+
+  test('keeps the times of files, and changes no service for the same image', async () => {
+    const project = create('same')
+    project.write({
+      'web/Dockerfile': `${DOCKERFILE}COPY other.txt /www/\n`,
+      'web/other.txt': 'same',
+      'compose.yaml': `${compose()}    depends_on: { migrate: { condition: service_completed_successfully } }
+  migrate: { build: { context: ./web, args: [GREETING] }, entrypoint: [sh, -c, "exit 0"], healthcheck: { disable: true }, deploy: { endpoint_mode: dnsrr } }
+`,
+    })
+    const time = new Date('2024-05-06T07:08:09Z')
+    utimesSync(join(project.folder, 'web/other.txt'), time, time)
+    await succeed(project.run('up'))
+    expect(await readTime('other.txt')).toBe(Number(time))
+    project.write({ 'web/page.txt': 'two' })
+    await succeed(project.run('up'))
+
+    const versions = () => docker(1, 'service inspect --format {{.Version.Index}} same_web same_migrate')
+    const before = await versions()
+    project.write({ 'web/unused.txt': '', 'web/page.txt': 'two', 'web/other.txt': 'same' })
+    expect(await succeed(project.run('up'))).toMatch(/No changes[^]*COPY page.txt/)
+    // The other nodes know the new name too.
+    expect(await succeed(project.run('up', labTerminal(lab, [1, 2])))).not.toMatch(/Build|Copy/)
+    expect(await versions()).toBe(before)
+    const target = { connectionId: app.connectionId, stack: 'same' }
+    expect((await app.app.handlers.stacks.drift(target, app.context)).services).toEqual([])
+    const tags = (node: number) =>
+      docker(node, "images 127.0.0.1:47271/same_build --format {{.Tag}} | grep -v '[-<]' | sort")
+    expect(await tags(3)).toBe(await tags(1))
+
+    await succeed(project.run('rollback same'))
+    expect(await page()).toBe('one')
+  })
+
+  test('passes secrets to a build, and shows neither them nor a secret argument', async () => {
+    const project = create('private')
+    const mounts = '--mount=type=secret,id=file,required --mount=type=secret,id=variable,required'
+    const dockerfile = `${DOCKERFILE}ARG NPM_TOKEN\nRUN ${mounts} echo $NPM_TOKEN $(cat /run/secrets/*) | tee /www/seen.txt`
+    project.write({
+      'compose.yaml': `${compose().replace('[GREETING]', '[NPM_TOKEN], secrets: [file, variable]')}secrets: { file: { file: token.txt }, variable: { environment: NPM } }`,
+      'web/Dockerfile': dockerfile,
+      'token.txt': 'hush-file',
+    })
+    const env = { NPM: 'hush-variable', NPM_TOKEN: 'hush-argument' }
+    const output = await succeed(project.run('up', { env }))
+    expect(await page('seen.txt')).toBe('hush-argument hush-filehush-variable')
+    project.write({ 'web/Dockerfile': `${dockerfile}; false\n` })
+    const { err } = await project.run('up', { env })
+    expect(err).toContain('failed with exit code 1: •••••• ••••••••••••')
+    expect(output + err).not.toContain('hush')
+    expect(await docker(1, 'secret ls --format {{.Name}}')).not.toContain('private_')
+  })
+
+  test('warns if a volume hides changed files of a build', async () => {
+    const project = create('hidden')
+    project.write({
+      'compose.yaml': `${compose()}    volumes: [assets:/www/assets]\nvolumes: { assets: {} }\n`,
+      'web/Dockerfile': `${DOCKERFILE}COPY assets /www/assets\n`,
+      'web/assets/a.css': 'old',
+    })
+    const warning = 'The volume hidden_assets keeps its old files'
+    expect(await succeed(project.run('up'))).not.toContain(warning)
+    project.write({ 'web/page.txt': 'two' })
+    expect(await succeed(project.run('up'))).not.toContain(warning)
+    project.write({ 'web/assets/a.css': 'new' })
+    expect(await succeed(project.run('up --dry-run'))).toContain(warning)
+    expect(await succeed(project.run('up'))).toContain(warning)
+    expect(await page('assets/a.css')).toBe('old')
+    expect(await succeed(project.run('up'))).not.toContain(warning)
+  })
+
   test('pushes to a registry only if one is chosen', async () => {
     const project = create('pushed', [1])
+    project.write({ 'web/unused.txt': '' })
     await docker(1, 'node update --availability drain node1')
     expect(await succeed(project.run('up --registry registry.lab:5000'))).not.toContain('Warning')
     expect(await page()).toBe('one')
     expect(await succeed(project.run('up'))).toContain('No changes')
+    const before = await tasks('pushed')
+    project.write({ 'web/unused.txt': 'changed' })
+    expect(await succeed(project.run('up'))).toMatch(/No changes[^]*COPY page.txt/)
+    expect(await tasks('pushed')).toBe(before)
   })
 
   test('deploys a commit that changes only the build, and keeps edits and pins', async () => {
@@ -268,12 +391,17 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     })
     repository.commit('Describe', { 'README.md': 'Notes' })
     expect((await handlers.stacks.newCommits(target, context))?.commits).toEqual([])
-    repository.commit('Change the page', { 'web/page.txt': 'two' })
+    const [firstTime, firstTasks] = [await readTime('page.txt'), await tasks('followed')]
+    repository.commit('Add a file that the image does not get', { 'web/unused.txt': '' })
+    await deploy({ kind: 'stack.deployNewest', stack: 'followed' })
+    expect(await tasks('followed')).toBe(firstTasks)
+    repository.commit('Change the page', { 'web/page.txt': 'page two' })
     expect((await handlers.stacks.newCommits(target, context))?.commits).toMatchObject([
       { subject: 'Change the page' },
     ])
     await deploy({ kind: 'stack.deployNewest', stack: 'followed' })
-    expect(await visit()).toEqual({ [node]: 'two' })
+    expect(await visit()).toEqual({ [node]: 'page two' })
+    expect(await readTime('page.txt')).toBeGreaterThan(firstTime)
     const spec = await docker(1, 'service inspect --format "{{json .Spec.TaskTemplate}}" followed_web')
     expect(spec).toContain('MODE=edited')
     expect(spec).toContain(`node.hostname==node${node}`)

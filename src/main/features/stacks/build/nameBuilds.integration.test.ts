@@ -8,6 +8,7 @@ import { loadStack } from '../../../core/compose/loadStack.ts'
 import { readRepository } from '../files/readRepository.ts'
 import { readStackFolder } from '../files/readStackFolder.ts'
 import { translateProject } from '../files/translateProject.ts'
+import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
 import { withContexts } from './buildContexts.ts'
 import { nameBuilds, withoutBuildNames } from './nameBuilds.ts'
 
@@ -194,4 +195,22 @@ test('the hash of a COPY follows only its sources, and is unknown for another st
   expect(before).toEqual({ '/app/public': expect.any(String), '/x': null })
   expect(await copiesOf({ 'web/a.txt': 'b' })).toEqual(before)
   expect(await copiesOf({ 'web/public/a.css': 'b' })).not.toEqual(before)
+})
+
+test('a revision has no build secret, except in the encrypted variables of a project from Git', async () => {
+  const text = `services: { web: { build: { context: web, secrets: [a, b, c] } } }
+secrets: { a: { file: a.txt }, b: { environment: B }, c: { environment: C } }`
+  const project = upload({ ...files, 'compose.yaml': text, 'a.txt': 'value-a', '.env': 'B=value-b\nTAG=1' })
+  const { source } = await name({ ...project, env: { C: 'value-c' } })
+  const store = (each: StackSource) => toStoredSource(each, loadStack(each).file ?? expect.fail('invalid'))
+  expect(JSON.stringify(store(source))).not.toContain('value-')
+  const fromGit = store({
+    ...source,
+    files: source.files.map((file) => ({
+      ...file,
+      text: file.text.replace('origin: "files"', 'origin: "git"'),
+    })),
+  })
+  expect(JSON.stringify(fromGit.files)).not.toContain('value-')
+  expect(fromGit.env).toEqual({ B: 'value-b', C: 'value-c' })
 })

@@ -1,4 +1,5 @@
 // Removes known and suspected secrets from a stack's files before the files are stored.
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { bytesOf } from '../../../core/compose/load/decodeText.ts'
@@ -36,13 +37,20 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
         .map((each) => textOf(each).trimEnd()),
     )
   const [secrets, unreferenced] = [contents(true), contents(false)]
+  const record = readProjectRecord(source)
+  const buildSecrets = Object.values(record?.builds ?? {}).flatMap(
+    (build) => build.secrets?.flatMap(({ environment }) => environment ?? []) ?? [],
+  )
   // A value in .env counts as secret in any of these cases:
   // - It spans several lines, so it may be a private key.
-  // - It equals the content of a secret file.
+  // - It is a build secret, or equals the content of a secret file.
   // - It equals the content of an unreferenced file, and the variable's name suggests a secret.
   const isSecret = (name: string, value: string): boolean =>
     value !== '' &&
-    (value.includes('\n') || secrets.has(value) || (unreferenced.has(value) && mayBeSecret(name)))
+    (value.includes('\n') ||
+      buildSecrets.includes(name) ||
+      secrets.has(value) ||
+      (unreferenced.has(value) && mayBeSecret(name)))
   const files = source.files
     .filter(isStored)
     .map((each) => (each === dotEnv ? redactDotEnv(each, dotEnvOf(source), isSecret) : each))
@@ -51,10 +59,14 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
   // If the stack uses a value that was removed from .env, keep the value in `env`, which is stored encrypted.
   const remaining = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
+  // A project from Git needs its build secrets for the next commit, as an app does. Others bring them each time.
+  const isUsed = (name: string): boolean =>
+    isEnvFile || file.read.variables.has(name) || (record?.origin === 'git' && buildSecrets.includes(name))
   const redactedVariables = [...dotEnvOf(source)].filter(
-    ([name, value]) => remaining.get(name) !== value && (isEnvFile || file.read.variables.has(name)),
+    ([name, value]) => remaining.get(name) !== value && isUsed(name),
   )
-  return { ...stored, env: { ...Object.fromEntries(redactedVariables), ...source.env } }
+  const given = Object.entries(source.env).filter(([name]) => !buildSecrets.includes(name) || isUsed(name))
+  return { ...stored, env: Object.fromEntries([...redactedVariables, ...given]) }
 }
 
 export function withoutSecrets(source: StackSource, secretFiles: readonly string[]): StackSource {
