@@ -67,7 +67,11 @@ export function adaptNetworking(context: RuleContext): void {
 }
 
 /** Warns if other services still refer to the static IP address that is being removed. */
-function warnIfAddressUsed({ stack, service, file, path }: RuleContext, address: string, at: unknown): void {
+export function warnIfAddressUsed(
+  { stack, service, file, path }: RuleContext,
+  address: string,
+  at: unknown,
+): void {
   const texts = stack.compose.map((each) => stack.files.get(each)?.text ?? '')
   if (texts.join('\n').split(address).length <= 2) return
   const usages = [...stack.services].flatMap(([name, definitions]) =>

@@ -5,6 +5,7 @@ import { keyOf, mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNo
 import { isRepositoryUrl } from '../relativePaths.ts'
 import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { buildSectionOf } from './build.ts'
+import { warnIfAddressUsed } from './networking.ts'
 
 const ANY = /./
 const OTHER_CONTAINER = /^(service|container):/
@@ -45,6 +46,10 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     id,
     found.map(({ path }) => path.join('.')),
   )
+  const gateway = found.find(({ path }) => path[0] === 'network_mode')?.text.replace(OTHER_CONTAINER, '')
+  const bypass =
+    gateway &&
+    `Its traffic will not go through ${gateway}. If that is a VPN, the node’s own address is exposed.`
   const titles: Record<string, string> = {
     refuse: `${name} cannot be deployed, because it needs ${needs}`,
     omit: `${name} is left out, because it needs ${needs}`,
@@ -59,7 +64,7 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     reason: `${isRemote || /^build|pre_start/.test(found[0]?.path[0] ?? '') ? 'Swarmdeck' : 'Swarm'} does not support ${needs}.`,
     hint: (choice) =>
       choice.way !== 'refuse'
-        ? ''
+        ? (choice.way === 'accept' && bypass) || ''
         : context.stack.project
           ? 'The project can stay on Compose.'
           : found.some(({ path }) => path.join('.') === 'build.ssh')
@@ -78,7 +83,10 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     ],
     at: found[0]?.at,
   })
-  for (const { path } of found) dropEverywhere(context, ...path)
+  for (const { path, text, definition, at } of found) {
+    if (way === 'accept' && path[0] === 'networks') warnIfAddressUsed(definition, text, at)
+    dropEverywhere(context, ...path)
+  }
   return way === 'omit'
 }
 
@@ -111,7 +119,7 @@ function findRequirements(context: RuleContext) {
         return []
       }
       const label = `“${unsupported === OTHER_CONTAINER ? `${pattern}: ${text}` : pattern.replace('networks.*.', '')}”`
-      return [{ path, label, definition, at: find(definition)?.key }]
+      return [{ path, text, label, definition, at: find(definition)?.key }]
     })
   })
 }
