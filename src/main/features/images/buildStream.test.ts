@@ -120,8 +120,8 @@ describe('a build', () => {
     fake.server
       .removeAllListeners('request')
       .on('request', (request: IncomingMessage, response: ServerResponse) => {
-        if (request.url?.includes('/build') !== true) return void response.writeHead(404).end()
-        request.resume().on('end', () => response.write('{}\n', () => response.destroy()))
+        if (request.url?.includes('/build') !== true) response.writeHead(404).end()
+        else request.resume().on('end', () => response.write('{}\n', () => response.destroy()))
       })
     await expect(build()).rejects.toMatchObject({
       code: 'link.lost',

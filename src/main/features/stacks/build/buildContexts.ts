@@ -80,9 +80,9 @@ const createReader =
     if (context === null) throw notFoundError(`build context ${build.context}`)
     if (dockerfile === ADDED_DOCKERFILE) {
       const fullPath = isAbsoluteLocalPath(path) ? path : posix.join(build.context, path)
-      const text =
-        build.inline ?? (await files.readBytes(fullPath).then((bytes) => (bytes === null ? null : decodeTextFile(bytes))))
-      if (text === null) throw notFoundError(`Dockerfile ${path}`)
+      const bytes = build.inline === undefined ? await files.readBytes(fullPath) : null
+      const text = bytes === null ? build.inline : decodeTextFile(bytes)
+      if (text === undefined) throw notFoundError(`Dockerfile ${path}`)
       context = withFile(context, { path: dockerfile, text, encoding: 'utf8' })
     }
     await readDockerfile(context, dockerfile)

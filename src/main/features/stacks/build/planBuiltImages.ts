@@ -79,7 +79,8 @@ export async function planBuiltImages(
       const hashes = users.flatMap(({ spec }) =>
         listHiddenCopies(spec, build).flatMap(({ hash }) => hash ?? []),
       )
-      const labels: PlannedBuild['labels'] = hashes.length === 0 ? {} : { [COPIES_LABEL]: [...new Set(hashes)].toSorted().join() }
+      const labels: PlannedBuild['labels'] =
+        hashes.length === 0 ? {} : { [COPIES_LABEL]: [...new Set(hashes)].toSorted().join() }
       return { ...build, node: chooseNode(users, state, found), pullsBases: rebuild, labels }
     })
 

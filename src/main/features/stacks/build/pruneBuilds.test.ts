@@ -58,7 +58,7 @@ async function prune(histories: Record<string, StoredRevision[]>, running: Recor
     stub({ engine: async () => fake.engine }),
     new AbortController().signal,
   )
-  await Array.fromAsync(updates)
+  for await (const { state } of updates) expect(state).toBe('converged')
   return all.filter((number) => fake.changes().includes(`DELETE /images/${image(number)}`))
 }
 
