@@ -17,6 +17,7 @@ import type { Destinations } from './storage/destinations.ts'
 import type { DataSnapshot } from './inventory/findClusterData.ts'
 import { belongsTo, dataIdOfBackup } from './inventory/backupIdentity.ts'
 import { measureHostPath } from './create/measureHostPath.ts'
+import { findUnknownDatabases } from './create/findUnknownDatabases.ts'
 import { describePlan, previewRetention } from './create/previewBackup.ts'
 import { readData, readPlan } from './inventory/readDataInventory.ts'
 import { findDropsFromOtherNodes, findSizeDrops } from './maintenance/retention.ts'
@@ -147,7 +148,8 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
     previewData: async ({ connectionId, action }, { signal }) => {
       const tools = deps.tools(clusters.connection(connectionId))
       const engine = await clusters.engine(connectionId, signal)
-      return describePlan(await readPlan(action, { engine, tools, signal }), action)
+      const plan = await readPlan(action, { engine, tools, signal })
+      return [...(await findUnknownDatabases(plan, action, { tools, signal })), ...describePlan(plan, action)]
     },
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)

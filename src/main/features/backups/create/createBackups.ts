@@ -14,6 +14,7 @@ import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
 import { unpauseCommand } from '../../storage/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
+import { findUnknownDatabases } from './findUnknownDatabases.ts'
 import { findKnownResult } from './retryPlan.ts'
 import { backUpDatabase } from './backUpDatabase.ts'
 import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVolume.ts'
@@ -138,7 +139,10 @@ export async function createBackups(
       run: (steps, signal) =>
         runBatch([...batch, ...reports], formatSummary, steps, signal, { sequential: true }),
     },
-    warnings: [],
+    // Nobody previews a scheduled backup.
+    warnings: (await findUnknownDatabases(plan, action, context)).map(
+      ({ text, detail }) => `${text} ${detail}`,
+    ),
     undo: null,
     action,
     leftovers: () => [...unpauseCommands.values()],

@@ -5,6 +5,7 @@ import { consequence, pluralize, formatList } from '../../../core/actions/previe
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
+import { findUnknownDatabases } from './findUnknownDatabases.ts'
 import { stopsForBackup } from './backUpVolume.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
@@ -37,6 +38,7 @@ export async function previewBackup(
     title: `Back up ${subject}?`,
     intro: describeOutcome(items, action, hasDefinition),
     consequences: [
+      ...(await findUnknownDatabases(plan, action, context)),
       ...describePlan(plan, action),
       ...describeDefinition(action, hasDefinition, context.tools),
       ...(await describeDestination(items, action, context)),
