@@ -1,7 +1,7 @@
 // Recognizes database and cache services. The ports of such a service should stay private, and its replicas
 // do not share data.
 import type { Service } from '../model/swarm/service.ts'
-import { databaseKindOf } from './databaseStorage.ts'
+import { baseImageOf, databaseKindOf } from './databaseStorage.ts'
 
 type ImageAndLabels = Pick<Service, 'image' | 'labels'>
 
@@ -15,11 +15,15 @@ const OTHER_IMAGES =
 const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 
 export const isDatabaseImage = ({ image, labels }: ImageAndLabels): boolean =>
-  databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(image)
+  databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(baseImageOf(image, labels))
 
 /** False for a client that runs a database's image. */
-export const isDatabase = ({ image, database }: Pick<Service, 'image' | 'database'>): boolean =>
-  database !== undefined || OTHER_IMAGES.test(image)
+export const isDatabase = ({
+  image,
+  labels,
+  database,
+}: ImageAndLabels & Pick<Service, 'database'>): boolean =>
+  database !== undefined || OTHER_IMAGES.test(baseImageOf(image, labels))
 
 /**
  * Standard ports such as 5432 count for any image, because custom builds and connection poolers use them too.

@@ -164,3 +164,35 @@ describe('a database image with another command', () => {
     ).not.toBeNull()
   })
 })
+
+describe('a built image', () => {
+  const BUILT = '127.0.0.1:47271/shop_build@sha256:aa'
+  const built = (base: string, ...[image, mounts, options]: Parameters<typeof specOf>) => {
+    const spec = specOf(image, mounts, options)
+    return databaseStorage({ ...spec, Labels: { ...spec.Labels, 'swarmdeck.base-image': base } })
+  }
+
+  it.each<[string, string[], Options?]>([
+    ['postgres:17', ['data:/var/lib/postgresql/data', 'dumps:/backups']],
+    ['postgres:17', ['data:/var/lib/postgresql']],
+    ['postgres:17', []],
+    ['postgres:18', ['data:/var/lib/postgresql']],
+    ['postgres:17', ['data:/var/lib/postgresql/data'], { label: 'volume' }],
+    ['postgres:17', [], { args: ['pg_dump'] }],
+    ['bitnami/postgresql:17', ['data:/bitnami/postgresql']],
+    ['mariadb:11.8', ['data:/var/lib/mysql']],
+  ])('counts as its base, %s with %j', (base, mounts, options) => {
+    expect(built(base, BUILT, mounts, options)).toEqual(storageOf(base, mounts, options))
+  })
+
+  it('is a client if the spec shows another purpose', () => {
+    expect(built('postgres:17', BUILT, ['dumps:/backups'])).toBeNull()
+    expect(built('postgres:17', BUILT, [], { env: ['PGHOST=db'] })).toBeNull()
+    const Labels = { 'swarmdeck.base-image': 'postgres:17', 'swarmdeck.run-once': 'true' }
+    expect(databaseStorage({ ...specOf(BUILT), Labels })).toBeNull()
+  })
+
+  it('no longer counts once the service runs a database’s image', () => {
+    expect(built('postgres:17', 'postgres:18')?.mountAt).toBe('/var/lib/postgresql')
+  })
+})

@@ -1,8 +1,10 @@
 // Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
+import { BASE_IMAGE_LABEL } from './baseImage.ts'
 import { optionValue, runsOnlyClients, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/data/databaseStorage.ts'
+import { RUN_ONCE_LABEL } from '../model/swarm/service.ts'
 import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
 
 /**
@@ -42,9 +44,18 @@ const OTHER_VENDOR = /(?:^|\/)(?:bitnami\w*|linuxserver|supabase|chainguard|dhi\
 
 const nameOf = (image: string): string => /([^/:]*)(?::[^/]*)?$/.exec(image.split('@')[0] ?? '')?.[1] ?? ''
 
+/** Returns the database image that `image` was built from, or else `image`. The label can outlast an image change. */
+export function baseImageOf(
+  image: string,
+  labels: Readonly<Record<string, string>> | null | undefined,
+): string {
+  const base = labels?.[BASE_IMAGE_LABEL]
+  return base && databaseKindOf(image, {}) === null ? base : image
+}
+
 /** Detects the database kind from the label or image name, even if the database is not backed up with a dump. */
 export function databaseKindOf(image: string, labels: Readonly<Record<string, string>>): DatabaseKind | null {
-  const name = nameOf(image)
+  const name = nameOf(baseImageOf(image, labels))
   return (
     databaseKind.options.find((kind) => kind === labels[backupLabel]) ??
     databaseKind.options.find(
@@ -159,6 +170,7 @@ const mountRecord = z.object({
   Type: z.string().nullish(),
   Source: z.string().nullish(),
   Target: z.string().nullish(),
+  ReadOnly: z.boolean().nullish(),
 })
 const fileReferences = z.array(z.object({ File: z.object({ Name: z.string() }).nullish() })).nullish()
 const specRecord = z.object({
@@ -195,7 +207,8 @@ export function databaseStorage(
 ): DatabaseStorage | null {
   const { data } = specRecord.safeParse(spec)
   if (data === undefined) return null
-  const { Image: image, Env, Command, Args, Mounts, Configs, Secrets } = data.TaskTemplate.ContainerSpec
+  const { Image, Env, Command, Args, Mounts, Configs, Secrets } = data.TaskTemplate.ContainerSpec
+  const image = baseImageOf(Image, data.Labels)
   const kind = databaseKindOf(image, data.Labels ?? {})
   if (kind === null) return null
   const mounts = (Mounts ?? []).map(({ Type, Source, Target }) => ({
@@ -229,7 +242,15 @@ export function databaseStorage(
     mountsData: (mount ?? shadowedMount) !== undefined,
     hasRemoteHost: hasRemoteHost(data.Name ?? '', settings.env),
   }
-  if (data.Labels?.[backupLabel] !== kind && runsOnlyClients(settings.command, signs)) return null
+  // A Dockerfile can replace the command or the data folder, which the spec does not show.
+  const hasOtherPurpose =
+    image !== Image &&
+    !signs.mountsData &&
+    (signs.hasRemoteHost ||
+      data.Labels?.[RUN_ONCE_LABEL] === 'true' ||
+      Mounts?.some(({ Source, ReadOnly }) => Source && !ReadOnly))
+  if (data.Labels?.[backupLabel] !== kind && (hasOtherPurpose || runsOnlyClients(settings.command, signs)))
+    return null
   const whyNotDumped = explainNotDumped(kind, data.Labels?.[backupLabel], settings)
   const isSingle = !data.Mode?.Global && (data.Mode?.Replicated?.Replicas ?? 1) <= 1
   const files = [...(Configs ?? []), ...(Secrets ?? [])].map(({ File }) => File?.Name ?? '')

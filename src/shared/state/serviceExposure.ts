@@ -1,5 +1,6 @@
 // Finds security risks in a service, such as a published database port. The same checks run in the exposure
 // review, in stack deployment plans and in previews.
+import { baseImageOf } from '../databases/databaseStorage.ts'
 import { isTraefik } from '../network/proxyService.ts'
 import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
 import type { ExposureFinding } from './exposure.ts'
@@ -38,7 +39,8 @@ export const containsDockerSocket = (source: string, isReadOnly: boolean): boole
 
 export function readExposureFacts(spec: ServiceSpec): ExposureFacts {
   const container = spec.TaskTemplate?.ContainerSpec ?? {}
-  const variables = FILE_VARIABLES.get(OFFICIAL_IMAGE.exec(container.Image ?? '')?.[1] ?? '')
+  const image = baseImageOf(container.Image ?? '', spec.Labels)
+  const variables = FILE_VARIABLES.get(OFFICIAL_IMAGE.exec(image)?.[1] ?? '')
   const plainPasswords = (variables ?? []).filter((variable) =>
     readSpecPairs(spec, 'env').some(([name, value]) => name === variable && value !== ''),
   )

@@ -186,6 +186,8 @@ export const backupManifest = z.object({
   cache: z.boolean().optional(),
   /** The server options that a dump needs, for a restore while its service is not running. */
   configOptions: z.array(z.string()).optional(),
+  /** The database image that `image` was built from. */
+  baseImage: z.string().optional(),
   /** Set if the dump contains only this database, because the root password was unknown. */
   onlyDatabase: z.string().optional(),
   /**

@@ -22,6 +22,7 @@ export type NewBackup = Pick<
   | 'hostPath'
   | 'cache'
   | 'configOptions'
+  | 'baseImage'
   | 'onlyDatabase'
 >
 

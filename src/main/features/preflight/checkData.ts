@@ -1,4 +1,5 @@
 // Checks that a service keeps access to its data.
+import { BASE_IMAGE_LABEL } from '../../../shared/databases/baseImage.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -54,8 +55,11 @@ export const checkUnmountedData = forEachService((service, facts) => {
     `${name} would no longer mount ${formatList(unmounted.map(({ Source, Target }) => `${Source} at ${Target}`))}.`,
     `The data is not deleted, but the service would run without it.${writesToContainer ? ' New files would be written to its container, and be lost with its task. Keep the mount, or deploy a revision that has it.' : ''}`,
   )
-  const emptiesDatabase =
-    sources.includes(databaseStorage(before)?.mount?.source ?? '') && databaseStorage(after)?.mount === null
+  const storage = databaseStorage(after)
+  // Without its data mount, a built image may no longer count as a database.
+  const hasNoMount =
+    storage === null ? after.Labels?.[BASE_IMAGE_LABEL] !== undefined : storage.mount === null
+  const emptiesDatabase = hasNoMount && sources.includes(databaseStorage(before)?.mount?.source ?? '')
   return emptiesDatabase || writesToContainer || facts.isUnattended
     ? asDataLoss(problem, { volumes: sources })
     : problem

@@ -1,6 +1,6 @@
 // Checks for changes that would erase or corrupt a database, or start a version that cannot read its data.
 import { runsServer } from '../../../shared/databases/databaseCommand.ts'
-import { databaseStorage, hasKnownLayout } from '../../../shared/databases/databaseStorage.ts'
+import { baseImageOf, databaseStorage, hasKnownLayout } from '../../../shared/databases/databaseStorage.ts'
 import type { AppError } from '../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../shared/model/data/databaseStorage.ts'
 import { localData } from '../../../shared/model/swarm/service.ts'
@@ -64,7 +64,8 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
   // Another vendor's image may keep its data in one of the mounts.
   const isCertain = (spec: ServiceSpec | null): boolean =>
     spec !== null &&
-    (hasKnownLayout(summarizeSpec(spec).image) || readMounts(spec).every(({ readOnly }) => readOnly))
+    (hasKnownLayout(baseImageOf(summarizeSpec(spec).image, spec.Labels)) ||
+      readMounts(spec).every(({ readOnly }) => readOnly))
   if (current !== null && isCertain(before) && (await stopsTasks(service, facts)))
     return asDataLoss(
       warning(
@@ -160,7 +161,7 @@ export const checkDatabaseVersion = forEachService(async (service, facts) => {
   }
   const error =
     (facts.managesData ? null : checkManagedVersion(before, after, service.isRollback === true)) ??
-    (facts.isUnattended ? checkMajorVersion(before, imageOf(after)) : null)
+    (facts.isUnattended ? checkMajorVersion(before, imageOf(after), after) : null)
   if (error !== null) return refuse(error)
   const floating = facts.isUnattended ? checkFloatingDatabase(after) : null
   if (floating === null) return null

@@ -6,7 +6,7 @@ import {
   missingVersionMessage,
 } from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import { databaseKindOf, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { baseImageOf, databaseKindOf, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
@@ -16,7 +16,8 @@ import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 
 const labels = z.record(z.string(), z.string()).catch({})
-const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
+const labelsOf = (spec: RawSpec) => labels.parse(spec['Labels'])
+const engineOf = (spec: RawSpec) => readDatabaseRecord(labelsOf(spec))?.engine
 
 /**
  * Returns an `input.invalid` error if a change would switch a database that Swarmdeck manages to another major
@@ -107,10 +108,11 @@ const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
 ]
 
 function findVersioning(spec: RawSpec, image: string): Versioning | null {
-  const isClient = databaseKindOf(imageOf(spec), {}) !== null && databaseStorage(spec) === null
+  const isClient =
+    databaseKindOf(baseImageOf(imageOf(spec), labelsOf(spec)), {}) !== null && databaseStorage(spec) === null
   if (isClient) return null
   const path = `/${parseImage(image).path}`
-  const kind = engineOf(spec) ?? databaseKindOf(image, labels.parse(spec['Labels']))
+  const kind = engineOf(spec) ?? databaseKindOf(image, labelsOf(spec))
   return (
     VERSIONING_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ??
     (kind === null ? null : VERSIONING_BY_KIND[kind])
@@ -139,12 +141,16 @@ const exampleImage = (image: string, { example }: Versioning): string =>
 /**
  * Checks whether an automatic image update is safe for a database. If the major version may change, this
  * returns an `input.invalid` error with both versions in `details.majorVersion`.
- * @param image the new image, including its digest
+ * @param next the new image, including its digest
+ * @param after the new spec, whose labels name a built image's base
  */
-export function checkMajorVersion(before: RawSpec, image: string): AppError | null {
-  const current = imageOf(before)
-  const { digest } = parseImage(image)
-  if (image === current || (digest !== null && digest === parseImage(current).digest)) return null
+export function checkMajorVersion(before: RawSpec, next: string, after = before): AppError | null {
+  const running = imageOf(before)
+  const { digest } = parseImage(next)
+  if (next === running || (digest !== null && digest === parseImage(running).digest)) return null
+  // Version 0.3 did not label a built database.
+  const current = baseImageOf(running, { ...labelsOf(after), ...labelsOf(before) })
+  const image = baseImageOf(next, labelsOf(after))
   const versioning = findVersioning(before, current) ?? findVersioning(before, image)
   if (versioning === null) return null
   const from = readMajor(versioning, current)
@@ -177,7 +183,8 @@ export function checkMajorVersion(before: RawSpec, image: string): AppError | nu
  */
 export function checkFloatingDatabase(spec: RawSpec): AppError | null {
   const image = imageOf(spec)
-  if (parseImage(image).digest !== null) return null
+  // A built image's tag is a hash, which never moves.
+  if (parseImage(image).digest !== null || baseImageOf(image, labelsOf(spec)) !== image) return null
   const versioning = findVersioning(spec, image)
   if (versioning === null || readMajor(versioning, image) !== null) return null
   if (runsToCompletion(normalizeService({ ID: spec.Name, Version: { Index: 0 }, Spec: spec }))) return null

@@ -1,5 +1,5 @@
 // Reports services and jobs that are not running as requested, or whose data is at risk.
-import { hasKnownLayout } from '../../../../shared/databases/databaseStorage.ts'
+import { baseImageOf, hasKnownLayout } from '../../../../shared/databases/databaseStorage.ts'
 import { isJob, type Service } from '../../../../shared/model/swarm/service.ts'
 import { isTaskProblem, serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
@@ -42,8 +42,8 @@ const listFindings = memoize((services: ClusterState['services'], nodes: Cluster
  * on a parent of the image's data directory. Docker then mounts an anonymous volume on the data directory
  * itself, and the data goes there. Another vendor's image may not declare that volume.
  */
-function checkDatabaseMount({ id, name, image, database }: Service): Finding[] {
-  if (!database?.hiddenMount || !hasKnownLayout(image)) return []
+function checkDatabaseMount({ id, name, image, labels, database }: Service): Finding[] {
+  if (!database?.hiddenMount || !hasKnownLayout(baseImageOf(image, labels))) return []
   return [
     finding({
       severity: 'degraded',

@@ -1,7 +1,6 @@
 // Recognizes named volumes and host folders that a service can leave behind. They are still backed up and moved.
 import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { backupLabel } from '../../../../shared/databases/databaseStorage.ts'
 import type { MountFacts } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 
@@ -17,8 +16,8 @@ export function findLogsAndCaches(mounts: readonly MountFacts[], spec: ServiceSp
     LOG_OR_CACHE.test(cleanPath(target)) && !DURABLE.test(`${source} ${target}`)
   if (!mounts.some(isCandidate)) return []
   const image = spec.TaskTemplate?.ContainerSpec?.Image ?? ''
-  const labels = { [backupLabel]: spec.Labels?.[backupLabel] ?? '' }
-  if (isDatabaseImage({ image, labels }) || DURABLE.test(image.replace(/[:@][^/]*$/, ''))) return []
+  if (isDatabaseImage({ image, labels: spec.Labels ?? {} }) || DURABLE.test(image.replace(/[:@][^/]*$/, '')))
+    return []
   return [...Map.groupBy(mounts, ({ source }) => source)].flatMap(([source, uses]) =>
     uses.every(isCandidate) ? source : [],
   )

@@ -12,6 +12,7 @@ import { readServerConfig } from '../databases/readServerConfig.ts'
 import { withSnapshotWriter } from '../restic/createSnapshot.ts'
 import { snapshotDump } from '../restic/snapshotDump.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
+import { BASE_IMAGE_LABEL } from '../../../../shared/databases/baseImage.ts'
 import { isCache } from '../../../../shared/databases/isCache.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import type { BackupContext } from './backUpVolume.ts'
@@ -60,6 +61,7 @@ export async function backUpDatabase(
     signal,
   )
   const scope = config?.onlyDatabase ? { onlyDatabase: config.onlyDatabase } : {}
+  const baseImage = service?.labels[BASE_IMAGE_LABEL]
   const newBackup: NewBackup = {
     kind,
     cluster: tools.connection.name,
@@ -68,6 +70,7 @@ export async function backUpDatabase(
     service: name,
     node: on.hostname,
     image,
+    ...(baseImage && { baseImage }),
     volume: null,
     ...scope,
     ...(config !== null && { configOptions: config.options }),

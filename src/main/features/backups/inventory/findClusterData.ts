@@ -3,6 +3,7 @@ import type { ClusterData, UnsupportedMount } from '../../../../shared/storage/b
 import type { DatabaseKind } from '../../../../shared/model/data/databaseStorage.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { NodeReadStatus, NodeVolume, Volume } from '../../../../shared/model/data/volume.ts'
+import { baseImageOf } from '../../../../shared/databases/databaseStorage.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
@@ -77,7 +78,7 @@ function databaseData(
     stack: service.stack,
     node: node === null ? null : (nodes.get(node)?.hostname ?? node),
     image: service.image,
-    version: parseImage(service.image).tag,
+    version: parseImage(baseImageOf(service.image, service.labels)).tag,
     sizeBytes: on?.sizeBytes ?? null,
     ...(on?.missingMount && { missingMount: on.missingMount }),
     excluded: isExcluded(service),

@@ -3,13 +3,17 @@
 import { posix } from 'node:path'
 import { extract } from 'tar-stream'
 import { commandWords, optionValue } from '../../../../shared/databases/databaseCommand.ts'
-import { backupLabel, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { backupLabel, databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { inspectImage } from '../../../core/docker/api/images.ts'
+import { orNull } from '../../../core/docker/notFound.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
@@ -69,7 +73,7 @@ const REMOVE_TIMEOUT_MS = 20_000
  */
 export async function* loadBackup(
   host: Host,
-  { backup, server, node }: LoadSource,
+  { backup, server: requested, node }: LoadSource,
   target: LoadTarget | null,
   tools: LoadTools,
   signal: AbortSignal,
@@ -85,6 +89,7 @@ export async function* loadBackup(
       async (progress): Promise<LoadResult> => {
         const engine = await host.engine(signal)
         await cleanUpScratch(engine, signal)
+        const server = requested && (await withAvailableImage(engine, requested, backup, signal))
         if (server === null && snapshot !== null) {
           const volumes = { Mounts: volumeMounts({ volume: target?.volume ?? null, readOnly: false }) }
           const parent = typeof target?.folder === 'string' ? `/volume/${target.folder}` : '/'
@@ -109,7 +114,9 @@ export async function* loadBackup(
             summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
             expected: [],
           }
-        const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
+        const { mountAt, marker } = await findLayout(target.database, server, () =>
+          readImageLayout(engine, server, logins, signal),
+        )
         const volume = { name: target.volume, folder: mountAt }
         const summary = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
         const folder = optionValue(
@@ -217,6 +224,30 @@ export async function* summarizeArchive(
   } finally {
     tar.destroy()
   }
+}
+
+/** No registry has a built image, so a node that lacks it loads the dump with the image that it was built from. */
+async function withAvailableImage(
+  engine: Engine,
+  server: Omit<NewServer, 'volume'>,
+  { baseImage }: StoredBackup,
+  signal: AbortSignal,
+): Promise<Omit<NewServer, 'volume'>> {
+  if (baseImage === undefined || parseBuiltImage(server.image) === null) return server
+  return (await orNull(inspectImage(engine, server.image, signal))) ? server : { ...server, image: baseImage }
+}
+
+/** A Dockerfile can set PGDATA, which the service's spec does not show. */
+async function findLayout(
+  database: DatabaseStorage | null,
+  { kind, image }: Omit<NewServer, 'volume'>,
+  readImage: () => Promise<DatabaseStorage>,
+): Promise<Pick<DatabaseStorage, 'mountAt' | 'marker'>> {
+  if (database === null) return readImage()
+  if (kind !== 'postgres' || databaseKindOf(image, {}) !== null) return database
+  const { folder } = await readImage()
+  const marker = posix.relative(database.mountAt, `${folder}/PG_VERSION`)
+  return isWithin(folder, database.mountAt) ? { ...database, marker } : database
 }
 
 /** Finds the database's data folder from the environment variables and volumes that its image declares. */
