@@ -19,7 +19,6 @@ COPY init.sql /docker-entrypoint-initdb.d/
     build: .
     environment: { POSTGRES_PASSWORD: secret }
     volumes: [data:/var/lib/postgresql/data, dumps:/backups]
-    deploy: { endpoint_mode: dnsrr, labels: { swarmdeck.base-image: '${BASE}' } }
 volumes: { data: {}, dumps: {} }
 `,
 }
