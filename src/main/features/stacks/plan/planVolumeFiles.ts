@@ -288,6 +288,7 @@ function findFolderMount(service: DesiredService, volume: string) {
       image: container?.Image ?? '',
       target,
       owner: { uid, gid },
+      noCopy: mount?.VolumeOptions?.NoCopy === true,
     },
   }
 }

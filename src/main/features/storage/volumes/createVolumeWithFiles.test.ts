@@ -22,6 +22,7 @@ async function fill(existing: object | null, { isCopy = false, status = 200 } = 
     owner: { uid: 0, gid: 0 },
     files: [{ path: 'seed.db', text: 'seed', encoding: 'utf8' as const }],
     isCopy,
+    noCopy: false,
     mountPoints: [],
   }
   const failed = await createVolumeWithFiles(

@@ -1,4 +1,5 @@
 // Creates a volume on a node and copies a stack's files into it before any service mounts it.
+import { posix } from 'node:path'
 import { Readable } from 'node:stream'
 import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
@@ -17,6 +18,8 @@ export interface FillVolumeOptions {
   readonly image: string
   readonly target: string
   readonly owner: { readonly uid: number; readonly gid: number }
+  /** True if the volume must not get the image's files. */
+  readonly noCopy: boolean
   /** Paths are relative to the volume. */
   readonly files: readonly StackFile[]
   /** True if no service writes to the volume, so that its files can be replaced. */
@@ -39,7 +42,7 @@ export async function createVolumeWithFiles(
 ): Promise<void> {
   const { volume, files } = options
   const isNew = await createVolume(engine, volume, signal)
-  if (files.length === 0) return
+  if (files.length === 0 && !options.noCopy) return
   // A volume with other labels is not from an earlier attempt. Someone has put data into it since the plan.
   const labels =
     isNew || options.isCopy ? volume.labels : (await inspectVolume(engine, volume.name, signal))?.Labels
@@ -55,7 +58,7 @@ export async function createVolumeWithFiles(
 
 async function upload(
   engine: Engine,
-  { volume, image, target, owner, files, mountPoints }: FillVolumeOptions,
+  { volume, image, target, owner, files, mountPoints, noCopy }: FillVolumeOptions,
   registryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
@@ -64,17 +67,34 @@ async function upload(
     Image: image,
     Cmd: ['true'],
     Labels: { [copyLabel]: volume.name },
-    HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'volume', Source: volume.name, Target: target }] },
+    HostConfig: {
+      NetworkMode: 'none',
+      Mounts: [{ Type: 'volume', Source: volume.name, Target: target, VolumeOptions: { NoCopy: noCopy } }],
+    },
   }
   const id = await createContainer(engine, body, { about: subject, logins: registryAuth }, signal)
   try {
+    // Without the image's folder, the volume belongs to root, so the image's user needs write permission.
+    const writable = noCopy ? 0o222 : 0
+    const inParent = (path: string): string => posix.join(posix.basename(target), path)
     const entries = files.map(({ path, text, encoding }) => {
       const bytes = Buffer.from(text, encoding)
-      return { ...createFileEntry(path, bytes, modeForContent(bytes)), owner, mtime: new Date() }
+      return {
+        ...createFileEntry(inParent(path), bytes, modeForContent(bytes) | writable),
+        owner,
+        mtime: new Date(),
+      }
     })
-    const folders = mountPoints.map((path) => ({ path, mode: 0o755, content: { kind: 'folder' } as const }))
+    const parents = noCopy ? ['.', ...files.flatMap(({ path }) => listParents(path))] : []
+    const folders = [...new Set([...parents, ...mountPoints])].map((path) => ({
+      path: inParent(path),
+      mode: 0o755 | writable,
+      content: { kind: 'folder' } as const,
+    }))
     const archive = Readable.from(createTarStream([...folders, ...entries]))
-    await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
+    await engine.docker
+      .getContainer(id)
+      .putArchive(archive, { path: posix.dirname(target), abortSignal: signal })
   } catch (error) {
     throw toAppError(error, subject)
   } finally {
@@ -83,3 +103,6 @@ async function upload(
     })
   }
 }
+
+const listParents = (path: string): string[] =>
+  [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index))

@@ -94,6 +94,14 @@ describe('a folder below COPY . .', () => {
     expect(record.leftOut).toEqual({ web: [mount.split(':')[1]] })
   })
 
+  it('does not start with local data that the image contains', () => {
+    const listings = { db: { untracked: ['db/app.db'] } }
+    const optionsOf = (files: Files) =>
+      translate([web('./db:/app/db')], files, { listings }).file?.services[0]?.volumes?.[0]?.volume
+    expect(optionsOf({})).toEqual({ nocopy: true })
+    expect(optionsOf({ '.dockerignore': 'db' })).toBeUndefined()
+  })
+
   it('stays mounted if the image has only the list of its dependencies', () => {
     const files = { 'app.py': 'a', Dockerfile: 'FROM python\nCOPY requirements.txt package*.json ./' }
     expect(translate([web('.:/app')], files).mounts['web']).toContain('/app/app.py')

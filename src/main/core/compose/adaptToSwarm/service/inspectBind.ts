@@ -113,14 +113,30 @@ export function inspectBind(mount: ServiceMount): RelativeBind {
 
 /** The path and the files are relative to the build context. */
 function copiesCode(context: RuleContext, path: string, files: readonly string[]): boolean {
-  const sources = readStages(context)?.copies.flatMap((copy) => (copy.isUsed ? copy.sources : [])) ?? []
+  const sources = listSources(context)
   if (buildOutputPattern.test(path)) return sources.length > 0
   if (path === '') return sources.some((source) => !setupFilePattern.test(source))
-  const isIgnored = readIgnoreRules(context)
-  return files
-    .filter((file) => file === path || !setupFilePattern.test(file))
-    .some((file) => sources.some((source) => isCopiedBy(source, file)) && !isIgnored(file))
+  return copiesAny(
+    context,
+    files.filter((file) => file === path || !setupFilePattern.test(file)),
+  )
 }
+
+const listSources = (context: RuleContext): string[] =>
+  readStages(context)?.copies.flatMap((copy) => (copy.isUsed ? copy.sources : [])) ?? []
+
+function copiesAny(context: RuleContext, files: readonly string[]): boolean {
+  const [sources, isIgnored] = [listSources(context), readIgnoreRules(context)]
+  return files.some((file) => sources.some((source) => isCopiedBy(source, file)) && !isIgnored(file))
+}
+
+/** Whether the image gets files from the folder that exist only on the user's computer. */
+export const copiesLocalFiles = ({ context, inBuild, listing }: RelativeBind): boolean =>
+  inBuild !== null &&
+  copiesAny(
+    context,
+    listing.untracked.map((each) => pathInFolder(each, buildContextOf(context) ?? '.')),
+  )
 
 function findLocalPath({ stack }: RuleContext, path: string, projectPath: string): string | null {
   const { origin } = stack.source

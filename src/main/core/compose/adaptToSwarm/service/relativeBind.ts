@@ -17,7 +17,13 @@ import { definitionsOf, expandVariables, imageOf, type Choice, type RuleContext 
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { decideBind, type BindDecision } from './decideBind.ts'
 import { canStoreInSwarm, describeFileObjects, mountAsFileObject } from './fileObjects.ts'
-import { inspectBind, isHiddenByMount, targetOfFile, type RelativeBind } from './inspectBind.ts'
+import {
+  copiesLocalFiles,
+  inspectBind,
+  isHiddenByMount,
+  targetOfFile,
+  type RelativeBind,
+} from './inspectBind.ts'
 import { reuseMount } from './keptMount.ts'
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
@@ -215,7 +221,13 @@ function replaceBind(
   // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
   const isNfs = (findSavedShare(context, way)?.share.kind ?? way) === 'nfs'
   const isNamedAfterFiles = isCopy && way === 'local'
-  const flags = [...(bind.readOnly || isNamedAfterFiles ? ['ro'] : []), ...(isNfs ? ['nocopy'] : [])]
+  // Through the image, the user's local data would reach a new volume.
+  const hasLocalData =
+    !isCopy && (context.stack.binds.get(projectPath) ?? []).map(inspectBind).some(copiesLocalFiles)
+  const flags = [
+    ...(bind.readOnly || isNamedAfterFiles ? ['ro'] : []),
+    ...(isNfs || hasLocalData ? ['nocopy'] : []),
+  ]
   const volume = declareVolume(bind, way, enteredText, isNamedAfterFiles)
   return [plainScalar(`${volume}:${target}${formatOptions(flags)}`)]
 }
