@@ -36,3 +36,21 @@ test.each([
   await ada.run({ kind: 'service.scale', service: 'shop_web', replicas: 0, stackFile: true })
   expect(await ada.savedText()).toContain('replicas: 0')
 })
+
+test.each([
+  ['six failures', [1, 1, 1, 1, 1, 1]],
+  ['four failures and a success', [1, 1, 1, 1, 0]],
+])('finds the previous release after %s', { timeout: 120_000 }, async (_, codes) => {
+  const { socketPath } = await startSharedSwarm()
+  const { write, run } = testPipeline(`unix://${socketPath}`)
+  write('stack.yml', 'services: {web: {image: "nginx:${TAG}", environment: [TRY]}}')
+  const deploy = (code: number, env: Record<string, string>) =>
+    run(code, 'deploy -c stack.yml --resolve-image never shop', { env })
+  await deploy(0, { TAG: '1.26', TRY: 'first' })
+  for (const [index, code] of codes.entries())
+    await deploy(code, { TAG: code === 0 ? '1.27' : 'broken', TRY: String(index) })
+
+  expect(await run(0, 'rollback shop')).toContain('Rollback to revision 1')
+  const service: unknown = await engineAt(socketPath).docker.getService('shop_web').inspect()
+  expect(getPath(service, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Env')).toEqual(['TRY=first'])
+})

@@ -1,4 +1,4 @@
-import { MAX_RECORDS_PER_STACK } from '../sharedHistory/publishRevisions.ts'
+import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import { toShareableContent } from '../sharedHistory/shareableContent.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 
@@ -12,7 +12,7 @@ export async function findUnsavedVariables(
   await history.sync(connection.id, stack, signal)
   const unsaved = new Set<string>()
   // A volume can still need a password that only an earlier revision has.
-  for (const stored of revisions.listAll(swarmId, stack).slice(0, MAX_RECORDS_PER_STACK)) {
+  for (const stored of selectKeptRevisions(revisions.listAll(swarmId, stack))) {
     const { isShared, document, revision } = stored
     if (!isShared || document.variables.length === 0 || variables.isSaved(revision.id)) continue
     const env = variables.getKnown(revision.id)

@@ -110,6 +110,14 @@ describe('revisions', () => {
     expect([numbers[0], numbers.at(-1)]).toEqual([52, 3])
   })
 
+  it('keep the last release, however many deploys fail after it', () => {
+    const table = revisionTable(openMemoryDatabase())
+    for (let index = 0; index < 53; index += 1)
+      table.settle(table.add('w1', newRevision).id, index < 2 ? 'converged' : 'failed', '')
+    const numbers = table.list('w1', 'shop').map(({ revision }) => revision.number)
+    expect(numbers.slice(-3)).toEqual([5, 4, 2])
+  })
+
   it('become detached only after the deploying process has exited', () => {
     const db = openMemoryDatabase()
     const { id } = revisionTable(db).add('w1', newRevision)

@@ -11,6 +11,7 @@ import {
 import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
 import { writeDurably, withStoreErrors } from '../../../core/store/database.ts'
 import { describeChanges } from './describeChanges.ts'
+import { selectKeptRevisions } from './keptRevisions.ts'
 import { mergeHistories } from './mergeHistories.ts'
 
 export const revisionDocument = z.object({
@@ -66,7 +67,7 @@ export interface RevisionTable {
   get(id: string): StoredRevision | null
   /**
    * Adds a revision with the stack's next revision number. If the stack then has too many revisions, the
-   * oldest revision is deleted.
+   * oldest revision is deleted, unless a rollback needs it.
    */
   add(swarmId: string, input: NewRevision): StackRevision
   /**
@@ -142,15 +143,15 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
     return { revision: stackRevision.parse(revision), document: stored, isImported, isShared }
   }
   /** Returns the IDs of the deleted revisions. */
-  const dropOldest = (swarmId: string, stack: string): string[] =>
-    database
-      .prepare(
-        `DELETE FROM stack_revisions WHERE swarm_id = :swarmId AND stack = :stack AND number <=
-         (SELECT number FROM stack_revisions WHERE swarm_id = :swarmId AND stack = :stack
-          ORDER BY number DESC LIMIT 1 OFFSET :limit) RETURNING id`,
-      )
-      .all({ swarmId, stack, limit: MAX_REVISIONS_PER_STACK })
-      .map(({ id }) => String(id))
+  const dropOldest = (swarmId: string, stack: string): string[] => {
+    const history = listAll(swarmId, stack)
+    const kept = selectKeptRevisions(history)
+    const ids = history
+      .slice(MAX_REVISIONS_PER_STACK)
+      .flatMap((each) => (kept.includes(each) ? [] : each.revision.id))
+    for (const id of ids) database.prepare('DELETE FROM stack_revisions WHERE id = ?').run(id)
+    return ids
+  }
   const listAll = (swarmId: string, stack: string): StoredRevision[] =>
     withStoreErrors('read the revisions', () =>
       database

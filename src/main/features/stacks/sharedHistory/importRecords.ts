@@ -16,7 +16,7 @@ export interface StackRecords {
   readonly nowMs: number
 }
 
-/** A stack has five records. The limit keeps a flood of records from replacing the local history. */
+/** A stack has at most eight records. The limit keeps a flood of records from replacing the local history. */
 const MAX_IMPORTED_RECORDS = 10
 /** A saved edit holds no lock, so only its age shows that its author will not report an outcome. */
 export const ABANDONED_AFTER_MS = 15 * 60_000

@@ -1,10 +1,11 @@
-// Makes a stack's records match the newest local revisions. It can be repeated after any interruption.
+// Makes a stack's records match its kept revisions. It can be repeated after any interruption.
 import {
   createInternalConfig,
   relabelInternalConfig,
   removeInternalConfig,
 } from '../../../core/docker/api/internalConfigs.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
 import { ABANDONED_AFTER_MS, type StackRecords } from './importRecords.ts'
 import {
@@ -17,8 +18,6 @@ import {
 } from './recordFormat.ts'
 import { toShareableContent } from './shareableContent.ts'
 
-export const MAX_RECORDS_PER_STACK = 5
-
 /**
  * Call this after `importRecords`. Returns false if it wrote the newest revision without its files.
  */
@@ -29,10 +28,10 @@ export async function publishRevisions(
   signal: AbortSignal,
 ): Promise<boolean> {
   const history = revisions.listAll(swarmId, stack)
-  const latest = history.slice(0, MAX_RECORDS_PER_STACK)
+  const kept = selectKeptRevisions(history)
   let isComplete = true
   // Numbers only grow, so writing the newest first keeps the records in order for a concurrent reader.
-  for (const stored of latest) {
+  for (const stored of kept) {
     const { revision, isImported } = stored
     const labels = toLabels(revision)
     const record = records.find(({ id }) => id === revision.id)
@@ -49,19 +48,19 @@ export async function publishRevisions(
     const create = (prefix: string, data: Buffer | undefined) =>
       createInternalConfig(engine, { name: toConfigName(prefix, revision), labels, data }, signal)
     const data = content ? pack(content.record) : undefined
-    if (stored === latest[0]) isComplete = data !== undefined
+    if (stored === kept[0]) isComplete = data !== undefined
     // The values go first, because a reader imports a record's files only once.
     await create(VALUES_PREFIX, content && data ? pack(content.values) : undefined)
     await create(RECORD_PREFIX, data)
   }
-  const indexOf = (id: string): number => history.findIndex(({ revision }) => revision.id === id)
+  const isKept = (id: string): boolean => kept.some(({ revision }) => revision.id === id)
   const outdated = [
-    ...records.filter(({ id }) => !latest.some(({ revision }) => revision.id === id)),
+    ...records.filter(({ id }) => !isKept(id)),
     // Recent values of an unknown revision belong to a record that is being written.
     ...values.filter(({ id, config }) =>
-      indexOf(id) === -1
-        ? nowMs - config.updatedAtMs > ABANDONED_AFTER_MS
-        : indexOf(id) >= MAX_RECORDS_PER_STACK,
+      history.some(({ revision }) => revision.id === id)
+        ? !isKept(id)
+        : nowMs - config.updatedAtMs > ABANDONED_AFTER_MS,
     ),
   ]
   await Promise.all(outdated.map(({ config }) => removeInternalConfig(engine, config.id, signal)))
