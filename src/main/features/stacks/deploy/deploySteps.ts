@@ -41,6 +41,8 @@ import type { DeployRecorder } from './recordDeploy.ts'
 import { recreateNetworks } from './recreateNetworks.ts'
 import { watchUnchangedServices } from './watchUnchangedServices.ts'
 import { orderSteps } from '../startOrder/orderSteps.ts'
+import { runsOnce } from '../startOrder/readStartOrder.ts'
+import { createMigrationWait } from '../startOrder/waitForMigrations.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const RESULT_POLL_MS = 100
@@ -78,6 +80,7 @@ export function runDeploySteps(
   const requests = new RequestLog()
   const results: ServiceResults = new Map()
   const waitReasons = new Map<string, string>()
+  const waitForMigrations = createMigrationWait(pendingPlan, waitReasons)
   const sharedRead = createBatchReader()
   // These services are sent to Docker only to renew their credentials or to restart their tasks.
   const sameSpecNames = new Set(
@@ -89,11 +92,20 @@ export function runDeploySteps(
   let isCheckingUnchanged = false
   let unchangedResult: PollStatus | null = null
 
-  const removeServiceStep = ({ id, name }: LiveService): Step =>
-    requests.step(`Remove ${name}`, async (engine, requestSignal) => {
+  const removeServiceStep = ({ id, name }: LiveService): Step => {
+    const step = requests.step(`Remove ${name}`, async (engine, requestSignal) => {
       await removeObject(engine, 'service', id, name, requestSignal)
       return 'Removed; its tasks are stopping'
     })
+    return {
+      ...step,
+      async *run(context, stop) {
+        return (yield* waitForMigrations(name, context, stop))
+          ? yield* step.run(context, stop)
+          : { state: 'stopped' }
+      },
+    }
+  }
   const createNetworkStep = (network: PendingPlan['networks'][number]): Step =>
     requests.step(`Create network ${network.name}`, async (engine, requestSignal) => {
       await createNetwork(engine, network, plan.stack, requestSignal)
@@ -131,12 +143,13 @@ export function runDeploySteps(
       : watchServiceUpdate(id, rollback, options)
     return withServiceName(name, poller, waitReasons)
   }
-  const checkDependencyStep = ({ id, name, status }: LiveService): Step => ({
+  const checkDependencyStep = ({ id, name, spec, status }: LiveService): Step => ({
     title: `Check ${name}`,
     facts: { services: [name] },
     abortsAllOnError: true,
     async *run(context, stop) {
       yield { detail: '', isAccepted: true }
+      if (runsOnce(spec) && !(yield* waitForMigrations(name, context, stop))) return stoppedBeforeCheck
       const isRolledBack = status.update?.startsWith('rollback') === true
       const result = yield* watch(
         context,
@@ -156,6 +169,7 @@ export function runDeploySteps(
       facts: { services: [name] },
       abortsAllOnError: true,
       async *run(context, stop) {
+        if (!(yield* waitForMigrations(name, context, stop))) return { state: 'stopped' }
         const credentials = desired.keepsLogin === true ? null : await logins(desired.image)
         const send = () =>
           request.send(context, stop, (engine, requestSignal) => {

@@ -216,7 +216,7 @@ export async function createDeployPlan(
   )
   const builds = await compareLocalBuilds(imageChanges, deps, signal)
   const withBuilds = builds.size === 0 ? draft : planWith(builds)
-  const services = await planMigrations(withBuilds, rollbackTarget, deps, signal)
+  const services = await planMigrations(withBuilds, options, deps, signal)
   const desiredServices = services.desired.map((each) =>
     rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
   )

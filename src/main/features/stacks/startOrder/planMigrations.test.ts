@@ -11,16 +11,17 @@ import { parseLiveService } from '../plan/readLiveSwarm.ts'
 import { planMigrations } from './planMigrations.ts'
 
 const FORCE_UPDATE = ['TaskTemplate', 'ForceUpdate']
-const toFile = (after: string): string => `services:
+const toFile = (after: string, mount: string): string => `services:
   migrate:
     image: tool:1
+    volumes: [${mount && `'${mount}:/mounted'`}]
     deploy: { restart_policy: { condition: none }, labels: { swarmdeck.run-once: 'true' } }
   web: { image: web:1, deploy: { labels: { swarmdeck.after: '${after}' } } }
 `
 
-function toRequests(after: string) {
+function toRequests(after: string, mount = '') {
   const { file } = loadStack(
-    stackSource.parse({ files: [{ path: 'a.yml', text: toFile(after) }], compose: ['a.yml'] }),
+    stackSource.parse({ files: [{ path: 'a.yml', text: toFile(after, mount) }], compose: ['a.yml'] }),
   )
   return stackRequests(file ?? expect.fail('invalid file'), 'shop', '1.47')
 }
@@ -50,6 +51,9 @@ interface Options {
   readonly after?: string
   readonly liveAfter?: string
   readonly isRollback?: boolean
+  /** The host path that the migration mounts. */
+  readonly mount?: string
+  readonly record?: string
   readonly input?: Partial<Parameters<typeof planServices>[0]>
 }
 
@@ -71,7 +75,7 @@ async function plan({
   }))
   const fake = await fakeEngine(() => ({ body: tasks }))
   onTestFinished(() => fake.close())
-  const services = toRequests(liveAfter).services.map(({ name, spec }) =>
+  const services = toRequests(liveAfter, options.mount).services.map(({ name, spec }) =>
     parseLiveService({
       ID: name,
       Version: { Index: 40 },
@@ -81,7 +85,7 @@ async function plan({
   )
   const live = { services, networks: [], secrets: [], configs: [] }
   const planned = planServices({
-    requests: toRequests(after),
+    requests: toRequests(after, options.mount),
     live,
     imageLookups: new Map(),
     deployed: {},
@@ -90,9 +94,17 @@ async function plan({
     hasCredentials: () => null,
     ...options.input,
   })
-  const target = options.isRollback ? revisionFixture(1) : undefined
+  const source = stackSource.parse({
+    files: [{ path: 'a.yml', text: `x-swarmdeck: { ${options.record ?? 'origin: folder, local: true'} }` }],
+    compose: ['a.yml'],
+    origin: { folder: '/home/ada/shop/deploy', home: '/home/ada' },
+  })
+  const request = {
+    source,
+    ...(options.isRollback && { rollbackTarget: revisionFixture(1) }),
+  }
   const deps = { engine: fake.engine, live, history }
-  const { desired } = await planMigrations(planned, target, deps, new AbortController().signal)
+  const { desired } = await planMigrations(planned, request, deps, new AbortController().signal)
   return { planned: planned.desired[0], migration: desired[0] }
 }
 
@@ -113,6 +125,18 @@ it.each([
   [[], true],
 ])('without tasks, the deploy that ran the migration decides (%#)', async (history, runs) => {
   expect((await plan({ states: [], history })).migration?.changes).toBe(runs)
+})
+
+it.each([
+  [{ mount: '/home/ada/shop/deploy/sql' }, true],
+  [{ mount: '/home/ada/shop/deploy/sql', isRollback: true }, false],
+  [{ mount: '/home/ada/shop/deploy/sql', record: 'origin: conversion' }, false],
+  [{ mount: '/home/ada/shop/deploy/sql', record: 'origin: folder' }, false],
+  [{ mount: '/home/ada/shop/deploy/db.sock' }, false],
+  [{ mount: '/etc/localtime' }, false],
+  [{ mount: '/home/ada/.aws' }, false],
+])('a completed migration with %j runs again: %s', async (options, runs) => {
+  expect((await plan({ states: ['complete'], ...options })).migration?.changes).toBe(runs)
 })
 
 it('does not reuse the restart counter of a run that Docker rolled back', async () => {

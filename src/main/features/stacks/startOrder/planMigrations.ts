@@ -1,13 +1,19 @@
 // Decides which migrations a deploy runs. Docker runs one whenever its task template changes, so a migration that
 // must not run keeps its current spec.
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { withPath } from '../../../../shared/util/json.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
+import { normalizeMountSource, resolveInFolder } from '../../../core/compose/load/paths.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
 import { newestPerSlot } from '../../../core/state/taskOrder.ts'
+import type { PlanOptions } from '../plan/createDeployPlan.ts'
 import type { DesiredService } from '../plan/pendingPlans.ts'
 import { planService, type planServices } from '../plan/planServices.ts'
 import { networkNames, type LiveService, type LiveSwarm } from '../plan/readLiveSwarm.ts'
@@ -16,6 +22,8 @@ import { findMigrations } from './readStartOrder.ts'
 
 const REPLICAS = ['Mode', 'Replicated', 'Replicas']
 const FORCE_UPDATE = ['TaskTemplate', 'ForceUpdate']
+
+type LastRun = 'complete' | 'running' | 'failed'
 
 interface MigrationDeps {
   readonly engine: Engine
@@ -26,7 +34,7 @@ interface MigrationDeps {
 
 export async function planMigrations(
   planned: ReturnType<typeof planServices>,
-  rollbackTarget: StoredRevision | undefined,
+  { rollbackTarget, ...project }: Pick<PlanOptions, 'rollbackTarget' | 'source' | 'listings'>,
   deps: MigrationDeps,
   signal: AbortSignal,
 ): Promise<ReturnType<typeof planServices> & { readonly findings: PlanFinding[] }> {
@@ -46,8 +54,8 @@ export async function planMigrations(
     const item = items[index]
     if (item === undefined || !migrations.has(name) || spec.Mode?.Replicated?.Replicas === 0) continue
     const lastRun = live === null ? 'failed' : await readLastRun(live, deps, signal)
-    if (!isRollback && (lastRun === 'failed' || item.fields.length > 0)) {
-      items[index] = toRunItem(item, spec.Mode?.Replicated?.Replicas ?? 1)
+    if (!isRollback && (lastRun === 'failed' || item.fields.length > 0 || mountsProject(spec, project))) {
+      items[index] = toRunItem(item, spec.Mode?.Replicated?.Replicas ?? 1, lastRun)
       desired[index] = withNewRun(service)
       continue
     }
@@ -96,7 +104,7 @@ async function readLastRun(
   { id, name }: LiveService,
   { engine, history }: MigrationDeps,
   signal: AbortSignal,
-): Promise<'complete' | 'running' | 'failed'> {
+): Promise<LastRun> {
   const names = { service: () => undefined, nodeName: () => undefined }
   const tasks = newestPerSlot(await readTasks(engine, { service: [id] }, names, signal))
   const hasFailed = ({ phase, error }: Task): boolean =>
@@ -110,9 +118,31 @@ async function readLastRun(
   return (deploy ?? history[0])?.revision.outcome === 'converged' ? 'complete' : 'failed'
 }
 
-function toRunItem(item: PlanItem, tasks: number): PlanItem {
+/** On a local Engine, a project's folders stay mounted, so the spec does not show whether their files have changed. */
+function mountsProject(
+  spec: ServiceSpec,
+  { source, listings = {} }: Pick<PlanOptions, 'source' | 'listings'>,
+): boolean {
+  const paths = (spec.TaskTemplate?.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source }) =>
+    Type === 'bind' && Source && !isSystemPath(Source) ? Source : [],
+  )
+  if (paths.length === 0 || source.origin === undefined || readProjectRecord(source)?.local !== true)
+    return false
+  const folder = normalizeMountSource(source.origin.folder)
+  // A relative mount such as ../db can be outside the folder.
+  const listed = Object.keys(listings).map((path) => resolveInFolder(folder, path))
+  return paths.some((path) => isWithin(path, folder) || listed.includes(path))
+}
+
+const RERUN_REASONS: Record<LastRun, string> = {
+  running: ', after its current run has finished',
+  failed: ', because its last run did not complete',
+  complete: ', because its mounted files may have changed',
+}
+
+function toRunItem(item: PlanItem, tasks: number, lastRun: LastRun): PlanItem {
   if (item.verb === 'create') return { ...item, note: 'The migration will run' }
-  const note = `The migration will run again${item.fields.length > 0 ? '' : ', because its last run did not complete'}`
+  const note = `The migration will run again${item.fields.length > 0 && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
   return { ...item, verb: 'update', restarts: true, tasks, note }
 }
 

@@ -43,16 +43,20 @@ export const toGates = (order: StartOrder, name: string, steps: ReadonlySet<stri
     steps.has(id) ? { id, label: `${id} ${GOALS[condition]}` } : [],
   )
 
+export const runsOnce = (spec: ServiceSpec): boolean =>
+  spec.Labels?.[RUN_ONCE_LABEL] === 'true' &&
+  spec.TaskTemplate?.RestartPolicy?.Condition === 'none' &&
+  spec.Mode?.Replicated !== undefined
+
 /** A migration is a replicated run-once service that another service waits for with `completed`. */
 export function findMigrations(specs: readonly ServiceSpec[]): Set<string> {
   const awaited = specs
     .flatMap((spec) => readDependencies(spec) ?? [])
     .flatMap(({ service, condition }) => (condition === 'completed' ? service : []))
-  const runOnce = specs.filter(
-    (spec) =>
-      spec.Labels?.[RUN_ONCE_LABEL] === 'true' &&
-      spec.TaskTemplate?.RestartPolicy?.Condition === 'none' &&
-      spec.Mode?.Replicated !== undefined,
+  return new Set(
+    specs
+      .filter(runsOnce)
+      .map((spec) => spec.Name ?? '')
+      .filter((name) => awaited.includes(name)),
   )
-  return new Set(runOnce.map((spec) => spec.Name ?? '').filter((name) => awaited.includes(name)))
 }

@@ -9,6 +9,7 @@ import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
 import { asMigration, orderedStack, waitingFor } from '../../../../testing/stacks/orderedStack.ts'
+import { createProjectFolder } from '../../../../testing/stacks/projectFolder.ts'
 import { testPipeline } from '../../../../testing/stacks/testPipeline.ts'
 import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
 
@@ -175,6 +176,114 @@ describe('a migration', () => {
     expect(listSteps(await stack.deploy(slow))).toContain('done Check slow_migrate')
     expect(await stack.countRuns()).toBe(1)
     await stack.expectOrder('migrate', 'web')
+  })
+
+  it('runs in each deploy if it mounts a project’s folder on a local Engine', async () => {
+    const engine = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false })
+    onTestFinished(() => engine.close())
+    const toFile = (mount: string) =>
+      JSON.stringify({
+        services: {
+          web: { image, depends_on: { migrate: { condition: 'service_completed_successfully' } } },
+          migrate: { image, command: ['sleep', '1'], volumes: [mount] },
+        },
+      })
+    const project = createProjectFolder(
+      'local',
+      { '../db/1.sql': '', 'db/1.sql': '' },
+      { env: { DOCKER_HOST: `unix://${engine.socketPath}` } },
+    )
+    for (const [mount, result] of [
+      ['./db:/db', 'its mounted files may have changed'],
+      ['../db:/db', 'its mounted files may have changed'],
+      ['/etc/localtime:/etc/localtime:ro', 'No changes'],
+    ] as const) {
+      project.write({ 'compose.yaml': toFile(mount) })
+      await project.run('up --yes')
+      expect(await project.run('up')).toMatchObject({ code: 0, out: expect.stringContaining(result) })
+    }
+  })
+
+  describe('that an interrupted deploy left running', () => {
+    const slow = (seconds: string) => ({
+      ...app('2'),
+      migrate: asMigration('db', { image, command: ['sleep', seconds] }),
+    })
+    const withoutMigration = { web: { image }, db: app('1').db }
+    async function interrupt(name: string, first: object = app('1'), seconds = '60') {
+      const stack = open(name)
+      await stack.deploy(first)
+      const started = await stack.start(slow(seconds))
+      await demo.until(started, ({ detail }) => detail.includes('The job is running'))
+      await demo.stop(started)
+      const readStates = async () =>
+        (await clientOf(demo).services.tasks({ connectionId: demo.connectionId, service: `${name}_migrate` }))
+          .map(({ state }) => state)
+          .toSorted()
+      return { stack, readStates }
+    }
+    const untilWaiting = (operation: Operation) =>
+      demo.until(
+        operation,
+        ({ state, steps }) => state !== 'running' || JSON.stringify(steps).includes('earlier run'),
+      )
+
+    it('finishes before the new one runs, and before its database is updated', async () => {
+      const { stack, readStates } = await interrupt('next')
+      const next = await untilWaiting(await stack.start(app('3', '3', { image: 'store:2' })))
+      expect(next.detail).toContain(
+        'next_db: Waiting for the earlier run of next_migrate to finish on demo-node',
+      )
+      expect((await demo.stop(next)).detail).toContain('Nothing was applied')
+
+      expect((await stack.plan(app('3'))).items.map(({ note }) => note)).toContain(
+        'The migration will run again, after its current run has finished',
+      )
+      expect(await stack.deploy(app('3'))).toMatchObject({ state: 'converged' })
+      expect(await readStates()).toEqual(['complete', 'complete', 'complete'])
+      await stack.expectOrder('migrate', 'web')
+    })
+
+    it('does not delay a rollback that leaves it and its database alone', async () => {
+      const { stack, readStates } = await interrupt('undone')
+      await stack.rollBack(1)
+      expect(await readStates()).toEqual(['complete', 'running'])
+    })
+
+    it('finishes before a rollback removes it', async () => {
+      const { stack } = await interrupt('pruned', withoutMigration)
+      const revision = (await stack.revisions()).at(-1)?.id ?? ''
+      const rollback = await untilWaiting(
+        await demo.run({ kind: 'stack.restore', stack: 'pruned', revision }),
+      )
+      expect(rollback.state).toBe('running')
+      expect(await stack.finish(rollback)).toMatchObject({ state: 'converged' })
+      expect(Object.keys(await stack.images())).toEqual(['db', 'web'])
+    })
+
+    it('is awaited even if it started after the plan was made', async () => {
+      const stack = open('late')
+      await stack.deploy(slow('20'))
+      const { id } = await stack.plan({ ...slow('20'), db: { image: 'store:2' } })
+      await runToSuccess(demo, {
+        kind: 'service.scale',
+        service: 'late_migrate',
+        replicas: 0,
+        stackFile: false,
+      })
+      const scaled = await demo.run({
+        kind: 'service.scale',
+        service: 'late_migrate',
+        replicas: 1,
+        stackFile: false,
+      })
+      await demo.until(scaled, ({ detail }) => detail.includes('The job is running'))
+      const next = await untilWaiting(
+        await demo.run({ kind: 'stack.deploy', stack: 'late', plan: id, acceptOutage: true }),
+      )
+      expect(next.state).toBe('running')
+      await stack.finish(next)
+    })
   })
 
   it('does not run in a rollback, or when its files are deployed again', async () => {
