@@ -1,4 +1,5 @@
 // Confirms a plan, applies it, and reports the result.
+import type { ActionOf } from '../../shared/actions/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { isBeforeTurn, isPlanChanged } from '../../shared/state/deployTurn.ts'
 import type { Operation, OperationStep } from '../../shared/state/operation.ts'
@@ -12,18 +13,24 @@ import { getLinks } from '../../shared/state/legacyText.ts'
 
 type Result = NonNullable<Report['deploy']>
 
+interface Request {
+  readonly rollbackTarget?: StackRevision
+  /** It does not apply to a changed plan, because confirming that plan is a new request. */
+  readonly requested?: ActionOf<'stack.deploy'>['requested']
+}
+
 /** Returns the exit code. */
 export async function deploy(
   session: Session,
   createPlan: () => Promise<StackPlan>,
   report: Report,
-  rollbackTarget?: StackRevision,
+  request: Request = {},
 ): Promise<number> {
-  for (;;) {
+  for (let current = request; ; current = { ...request, requested: undefined }) {
     const plan = await createPlan()
     showPlan(session, plan, report)
     try {
-      return await applyPlan(session, plan, report, rollbackTarget)
+      return await applyPlan(session, plan, report, current)
     } catch (error) {
       if (!(error instanceof AppError && isPlanChanged(error.toData()) && canConfirm(session))) throw error
       session.terminal.err({ text: `${error.message} Review the new plan.`, color: 'yellow' })
@@ -35,7 +42,7 @@ async function applyPlan(
   session: Session,
   plan: StackPlan,
   report: Report,
-  rollbackTarget?: StackRevision,
+  { rollbackTarget, requested }: Request,
 ): Promise<number> {
   const { client, connectionId, options, terminal } = session
   const { stack } = plan
@@ -49,7 +56,9 @@ async function applyPlan(
   const started = await client.actions.run({
     connectionId,
     action: {
-      ...(rollbackTarget ? { kind: 'stack.restore', revision: rollbackTarget.id } : { kind: 'stack.deploy' }),
+      ...(rollbackTarget
+        ? { kind: 'stack.restore', revision: rollbackTarget.id }
+        : { kind: 'stack.deploy', requested }),
       stack,
       plan: plan.id,
       acceptDataLoss: options.yes,

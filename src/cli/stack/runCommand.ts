@@ -57,7 +57,7 @@ async function dispatch(
       report.revision = target
       if (!options.quiet)
         terminal.out(`Rollback to revision ${target.number} by ${target.author ?? target.who}`)
-      return deploy(session, () => planRollback(session, target), report, target)
+      return deploy(session, () => planRollback(session, target), report, { rollbackTarget: target })
     })
   const source = await readSource(options, terminal)
   return withSession(options, terminal, async (session) => {

@@ -3,7 +3,13 @@ import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { parseBuiltImage } from '../../shared/apps/localImages.ts'
 import { readProjectRecord, REGISTRY_CHOICE } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { Adaptation, ComposeProblem, StackPlan, StackSource } from '../../shared/model/swarm/stack.ts'
+import type {
+  Adaptation,
+  ComposeProblem,
+  StackPlan,
+  StackRevision,
+  StackSource,
+} from '../../shared/model/swarm/stack.ts'
 import { YamlFile } from '../../shared/yaml/yamlFile.ts'
 import { deploy } from './deploy.ts'
 import type { Options } from './options.ts'
@@ -16,9 +22,15 @@ import type { Terminal } from './terminal.ts'
 
 /** Returns the exit code. */
 export async function up(options: Options, terminal: Terminal, report: Report): Promise<number> {
+  const at = new Date().toISOString()
   const project = await readProject(options, terminal)
   return withSession({ ...options, stack: project.stack }, terminal, async (session) => {
-    const isNew = await checkOrigin(session)
+    const { client, connectionId, startDeadline } = session
+    const [newest] = await client.stacks.revisions(
+      { connectionId, stack: project.stack },
+      { signal: startDeadline() },
+    )
+    const isNew = await checkOrigin(session, newest)
     const source = await translate(session, project, isNew, report)
     const createPlan = async (rebuild = false): Promise<StackPlan> => {
       const plan = await planFiles(session, source, rebuild)
@@ -39,12 +51,15 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
       plan = null
       return next
     }
-    return deploy(session, nextPlan, report)
+    return deploy(session, nextPlan, report, { requested: { at, revision: newest?.id } })
   })
 }
 
 /** Returns true for a new stack. Throws if the name belongs to a stack or a Compose project that `up` would damage. */
-async function checkOrigin({ client, connectionId, options, startDeadline }: Session): Promise<boolean> {
+async function checkOrigin(
+  { client, connectionId, options, startDeadline }: Session,
+  newest: StackRevision | undefined,
+): Promise<boolean> {
   const { stack } = options
   const call = { signal: startDeadline() }
   if (
@@ -61,7 +76,6 @@ async function checkOrigin({ client, connectionId, options, startDeadline }: Ses
     })
   }
   if (options.adopt) return false
-  const [newest] = await client.stacks.revisions({ connectionId, stack }, call)
   // Without a readable history, only a built image shows where the stack came from.
   const isOwn =
     newest === undefined || newest.filesUnavailable

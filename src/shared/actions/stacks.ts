@@ -36,7 +36,18 @@ export const buildStack = describeAction(
  * `engine.conflict` if the stack changed after the plan was made.
  */
 export const deployStack = describeAction(
-  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss, acceptOutage }),
+  z.object({
+    kind: z.literal('stack.deploy'),
+    stack: stackName,
+    plan: planId,
+    /**
+     * Set this if the deploy was requested before `stack.build` ran: the time, and the ID of the stack's newest
+     * revision then. The deploy fails instead of undoing a later request.
+     */
+    requested: z.object({ at: z.iso.datetime(), revision: z.string().optional() }).optional(),
+    acceptDataLoss,
+    acceptOutage,
+  }),
   {
     resources: ({ stack }) => toStackResources('stack', stack),
     isRollout: true,

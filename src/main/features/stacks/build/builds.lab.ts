@@ -418,7 +418,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
       'tag registry.lab:5000/base:1 registry.lab:5000/go-on && docker push -q registry.lab:5000/go-on',
     )
     const { error } = await app.until(slow, ({ state }) => state !== 'running')
-    expect(error?.message).toMatch(/deployed revision \d of followed during the build/)
+    expect(error?.message).toMatch(/deployed revision \d of followed after this deploy was requested/)
     expect(await page()).toBe('one')
   })
 

@@ -28,6 +28,8 @@ export interface Preparation {
 }
 
 export interface Turn {
+  /** On this computer's clock. */
+  readonly requestedAtMs: number
   /** True if the stack may have changed since the deploy was requested. */
   readonly hasWaited: boolean
   /** Set once its steps have run. */
@@ -40,6 +42,8 @@ export async function deployInTurn(
   { engine, tools, signal }: ActionContext<StackActionTools>,
   start: (engine: Engine, signal: AbortSignal, turn: Turn) => Promise<AcceptedDeploy | Preparation>,
 ): Promise<AcceptedAction> {
+  const requested = action.kind === 'stack.deploy' ? action.requested : undefined
+  const requestedAtMs = requested === undefined ? Date.now() : Date.parse(requested.at)
   const lock = tools.stacks.history.createLock(tools.connection.id, stack, describeAuthor(tools.caller))
   const holder = await lock.tryAcquire(signal)
   let deploy: AcceptedDeploy | undefined
@@ -47,7 +51,7 @@ export async function deployInTurn(
   let before = holder === null ? [] : [createWaitStep(lock, stack, holder)]
   let preparation: Preparation | undefined
   const tryStart = async (current: Engine, each: AbortSignal, hasWaited: boolean): Promise<void> => {
-    const started = await start(current, each, { hasWaited, preparation })
+    const started = await start(current, each, { requestedAtMs, hasWaited, preparation })
     if (!('steps' in started)) return void (deploy = started)
     // A long build must not hold back a rollback.
     await lock.release()

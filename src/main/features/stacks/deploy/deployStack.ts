@@ -14,8 +14,12 @@ import type { StackActionTools } from '../stackActionTools.ts'
 import { deployInTurn, type AcceptedDeploy, type Preparation, type Turn } from './deployInTurn.ts'
 import { checkReplacement } from '../plan/replacement.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
+import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
+import { clusterTime } from '../../../core/state/clusterState.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
 import { withPrunedBuilds } from '../build/pruneBuilds.ts'
+
+const BUILT_FIELD = /^(?:image$|placement\.constraints$|platforms\.)/
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -50,19 +54,13 @@ export function deployPlan(
     )
   if (blocked) return Promise.reject(blockedError(pendingPlan))
   return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each, turn) =>
-    startDeploy(
-      current,
-      await refreshPlan(pendingPlan, turn.hasWaited, tools, each),
-      action,
-      { tools, turn },
-      each,
-    ),
+    startDeploy(current, await refreshPlan(pendingPlan, turn, tools, each), action, { tools, turn }, each),
   )
 }
 
 async function refreshPlan(
   pending: PendingPlan,
-  hasWaited: boolean,
+  { hasWaited, preparation }: Turn,
   { stacks }: StackActionTools,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
@@ -71,9 +69,14 @@ async function refreshPlan(
   const newest = stacks.revisions.listAll(pending.swarmId, stack)[0]?.revision
   const planned = pending.newestRevision
   if (!hasWaited && newest?.id === planned?.id && planned?.outcome !== 'running') return pending
-  const next = await pending.planAgain?.(signal)
+  const builds = preparation && pending.plan.builds
+  const next = await pending.planAgain?.(signal, builds !== undefined)
+  const built = builds?.flatMap(({ services }) => services.map((key) => scopedName(stack, key))) ?? []
   if (next !== undefined) stacks.plans.drop(next.plan.id)
-  if (next === undefined || (!pending.isUnreviewed && listChanges(next) !== listChanges(pending)))
+  if (
+    next === undefined ||
+    (!pending.isUnreviewed && listChanges(next, built) !== listChanges(pending, built))
+  )
     throw new AppError(
       'engine.conflict',
       newest === undefined || newest.id === planned?.id
@@ -85,8 +88,16 @@ async function refreshPlan(
   return { ...next, isUnreviewed: pending.isUnreviewed }
 }
 
-const listChanges = ({ plan }: PendingPlan): string =>
-  JSON.stringify([plan.folders, plan.items.map(({ kind, name, verb, fields }) => [kind, name, verb, fields])])
+/** @param built the services whose image, with its constraint and platforms, was unknown before the build */
+const listChanges = ({ plan }: PendingPlan, built: readonly string[]): string =>
+  JSON.stringify([
+    plan.folders,
+    plan.items.map(({ kind, name, verb, fields }) =>
+      kind === 'service' && built.includes(name)
+        ? [name, verb === 'create', fields.filter((each) => !BUILT_FIELD.test(each.name))]
+        : [kind, name, verb, fields],
+    ),
+  ])
 
 /** Call this only within `deployInTurn`. */
 export async function startDeploy(
@@ -99,8 +110,15 @@ export async function startDeploy(
   const { plan, replacement, images } = pendingPlan
   const checked = await checkReplacement(pendingPlan, signal)
   if (checked.plan.blocked) throw blockedError(checked)
-  if (turn.preparation !== undefined) assertStillPrepared(pendingPlan, turn.preparation)
-  else if (plan.builds !== undefined || images?.needsCopies === true)
+  const state = await tools.clusterState(signal)
+  const requestedAtMs = clusterTime(state.info, turn.requestedAtMs)
+  const before = (action.kind === 'stack.deploy' ? action.requested : undefined) ?? turn.preparation
+  if (before !== undefined) assertLatestRequest(pendingPlan, { ...before, requestedAtMs }, tools)
+  if (turn.preparation !== undefined && plan.builds !== undefined)
+    throw new AppError('engine.conflict', `The files of ${plan.stack} changed during the build.`, {
+      hint: 'Deploy again.',
+    })
+  if (turn.preparation === undefined && (plan.builds !== undefined || images?.needsCopies === true))
     return { steps: createImageSteps(pendingPlan, tools), revision: pendingPlan.newestRevision?.id }
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
@@ -121,7 +139,8 @@ export async function startDeploy(
     pendingPlan,
     tools,
     live,
-    () => tools.clusterState(signal),
+    state,
+    requestedAtMs,
   )
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
   return {
@@ -158,16 +177,27 @@ export async function startDeploy(
   }
 }
 
-/** A deploy or rollback that came during the build is the later request, so this deploy must not undo it. */
-function assertStillPrepared({ plan, newestRevision: newest }: PendingPlan, { revision }: Preparation): void {
-  if (newest?.id === revision && plan.builds === undefined) return
-  throw new AppError(
-    'engine.conflict',
-    newest === undefined || newest.id === revision
-      ? `The files of ${plan.stack} changed during the build.`
-      : `${newest.author} deployed revision ${newest.number} of ${plan.stack} during the build.`,
-    { hint: 'Check the stack’s history, and deploy again.' },
-  )
+/**
+ * A build holds no place in the queue, so a later request can pass it. This deploy must not undo that request.
+ * @param revision the ID of the stack's newest revision before the build
+ */
+function assertLatestRequest(
+  { plan: { stack, items }, swarmId }: PendingPlan,
+  { revision, requestedAtMs }: { readonly revision?: string | undefined; readonly requestedAtMs: number },
+  { stacks }: StackActionTools,
+): void {
+  // The later request had the same files.
+  if (items.every(({ verb, fields }) => verb === 'leave' || (verb === 'update' && fields.length === 0)))
+    return
+  for (const { revision: other, document } of stacks.revisions.listAll(swarmId, stack)) {
+    if (other.id === revision) return
+    if ((document.requestedAtMs ?? Infinity) > requestedAtMs)
+      throw new AppError(
+        'engine.conflict',
+        `${other.author} deployed revision ${other.number} of ${stack} after this deploy was requested.`,
+        { hint: 'To replace that revision, deploy again.' },
+      )
+  }
 }
 
 export function blockedError({ plan }: PendingPlan): AppError {

@@ -51,7 +51,8 @@ export async function recordDeploy(
   pending: PendingPlan,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
   live: LiveSwarm,
-  readState: () => Promise<ClusterState>,
+  state: ClusterState,
+  requestedAtMs: number,
 ): Promise<DeployRecorder> {
   const { plan, swarmId, source } = pending
   const { stack } = plan
@@ -59,9 +60,10 @@ export async function recordDeploy(
   const previousRevision = findLiveRevisions(history, live, stack).lastComplete
   const isPreviousRunning =
     previousRevision !== null &&
-    (previousRevision.revision.outcome === 'converged' || !isFailing(previousRevision, await readState()))
+    (previousRevision.revision.outcome === 'converged' || !isFailing(previousRevision, state))
   const document = {
     ...toRevisionDocument(pending),
+    requestedAtMs,
     replaces: isPreviousRunning ? previousRevision.revision.id : null,
   }
   // Copy the existing secret fingerprints to the new revision. Otherwise, they would be lost when old
@@ -127,8 +129,8 @@ export async function recordDeploy(
     undo: undoOf(),
     version: versionOf(revision),
     withFingerprints: saveFingerprintsTo(revision.id),
-    onEnd: (state, detail) => settleRevision(stacks, plan.connectionId, revision, state, detail),
-    isStuck: (state) => isDeployStuck({ revision, document }, state, Date.now()),
+    onEnd: (end, detail) => settleRevision(stacks, plan.connectionId, revision, end, detail),
+    isStuck: (current) => isDeployStuck({ revision, document }, current, Date.now()),
     onObject,
     onCredentialsChange,
   }

@@ -128,7 +128,7 @@ export function stackPlanHandlers({
       ),
     plan: (request, call) =>
       planRepeatably(
-        async (signal) => {
+        async (signal, isBuilt) => {
           const resolved = withInheritedVariables(request.source, stacks)
           const context = await getPlanContext(request.connectionId, signal)
           const connection = clusters.connection(request.connectionId)
@@ -149,6 +149,7 @@ export function stackPlanHandlers({
               secretBaseline,
               createFolders,
               mayReadFolder,
+              rebuild: request.rebuild && !isBuilt,
               replacement,
             },
             signal,

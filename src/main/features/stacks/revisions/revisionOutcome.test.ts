@@ -28,6 +28,7 @@ async function startDeploy(pin: Pin | null = null) {
   const pins: PinJournal = { get: () => pin, add: () => {}, remove: () => {}, releaseLater: () => {} }
   const { stacks, replicaJournal } = toolsWith({})
   const tools = toolsWith({
+    clusterState: async () => state,
     replicaJournal: { ...replicaJournal, pins },
     stacks: {
       ...stacks,

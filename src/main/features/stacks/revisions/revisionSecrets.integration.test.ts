@@ -112,7 +112,8 @@ async function setUpStack(live: Live = {}) {
         pending,
         { stacks, caller: { via: 'rest', user: 'ada' } },
         await readLiveSwarm(engine, signal),
-        () => expect.unreachable(),
+        emptyClusterState({ state: 'idle' }),
+        0,
       )
       for (const object of pending.objects) onObject(object, `id of ${object.name}`)
       for (const [id, login] of Object.entries(sent)) onCredentialsChange(id, login)

@@ -28,6 +28,8 @@ export const revisionDocument = z.object({
    * releases did not record it.
    */
   replaces: z.string().nullable().optional(),
+  /** When the deploy was requested, on the manager's clock. Edits and older releases do not record it. */
+  requestedAtMs: z.number().optional(),
   plan: stackPlan.nullable(),
   digests: z.record(z.string(), z.record(z.string(), z.string())),
   /** Each service's deployed image, with its digest. Empty in revisions from older releases. */
