@@ -16,6 +16,8 @@ import { checkReplacement } from '../plan/replacement.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
 import { clusterTime } from '../../../core/state/clusterState.ts'
+import { markGenerated } from '../removal/generatedObjects.ts'
+import { withUnusedRemoved } from '../removal/removeUnused.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
 import { withPrunedBuilds } from '../build/pruneBuilds.ts'
 
@@ -135,8 +137,9 @@ export async function startDeploy(
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
+  const marked = { ...pendingPlan, objects: markGenerated(pendingPlan) }
   const { undo, withFingerprints, onEnd, isStuck, version, ...callbacks } = await recordDeploy(
-    pendingPlan,
+    marked,
     tools,
     live,
     state,
@@ -147,20 +150,11 @@ export async function startDeploy(
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
-      run: (steps, stop) =>
-        withFingerprints(
-          withPrunedBuilds(
-            withSiteGuard(
-              runDeploySteps(pendingPlan, existingIds, tools, steps, stop, callbacks),
-              siteGuard,
-              stop,
-            ),
-            pendingPlan,
-            tools,
-            steps,
-            stop,
-          ),
-        ),
+      run: (steps, stop) => {
+        const updates = runDeploySteps(marked, existingIds, tools, steps, stop, callbacks)
+        const pruned = withPrunedBuilds(withSiteGuard(updates, siteGuard, stop), marked, tools, steps, stop)
+        return withFingerprints(withUnusedRemoved(pruned, marked, tools, steps, stop))
+      },
     },
     warnings: [
       ...plan.findings.flatMap(({ severity, code, message, hint }) =>

@@ -69,6 +69,8 @@ export interface PendingPlan {
    */
   readonly listedNetworks: StackRequests['networks']
   readonly objects: readonly DesiredObject[]
+  /** The declared name of each config and secret, by the version that Swarmdeck chose for it. */
+  readonly renamedObjects?: ReadonlyMap<string, string> | undefined
   readonly services: readonly DesiredService[]
   readonly images?: ImageWork
   readonly folders?: readonly NewHostFolder[]

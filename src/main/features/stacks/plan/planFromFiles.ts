@@ -87,6 +87,7 @@ export async function planSource(
     ...planned,
     plan: { ...plan, ...(pinned && { storage: pinned.storage }) },
     newestRevision: planning.newest,
+    renamedObjects: versioned.renamed,
     ...(fileFingerprints && { fileFingerprints }),
     unsetVariables: findUnsetVariables(unpinned.problems, unpinned.check),
   }

@@ -6,8 +6,9 @@ import { objectChange } from '../../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { MAX_OBJECT_BYTES } from '../../secrets/index.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
+import { GENERATED_LABEL } from '../removal/generatedObjects.ts'
 import type { DesiredObject } from './pendingPlans.ts'
-import { recordOf, textOf } from '../../../../shared/util/json.ts'
+import { recordOf, textOf, withPath } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
 import { MASKED_VALUE } from '../../services/index.ts'
@@ -40,8 +41,10 @@ export function planObjects(
 ): Planned<DesiredObject> {
   const existingObjects = kind === 'secret' ? live.secrets : live.configs
   const names = [...existingObjects, ...requests].map(({ name }) => name)
-  const planned = requests.map(({ name, body }) => {
+  const planned = requests.map(({ name, body: requested }) => {
     const existing = existingObjects.find((each) => each.name === name)
+    const mark = existing?.labels[GENERATED_LABEL]
+    const body = mark === undefined ? requested : withPath(requested, ['Labels', GENERATED_LABEL], mark)
     const hasValue = lookups.hasValue(name)
     const sizeProblem = hasValue ? checkSize(kind, name, body) : null
     if (existing === undefined)

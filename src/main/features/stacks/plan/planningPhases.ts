@@ -136,6 +136,7 @@ export async function chooseObjectVersions(planning: Planning, source: StackSour
     findings: kept?.findings ?? [],
     requested: kept?.requested,
     matchingIds: versioned?.matchingIds,
+    renamed: versioned?.renamed,
   }
 }
 

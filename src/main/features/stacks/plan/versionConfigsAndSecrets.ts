@@ -33,6 +33,7 @@ export async function versionConfigsAndSecrets(
 ) {
   const { file } = await loadInWorker(original, signal)
   const matchingIds = new Set<string>()
+  const renamed = new Map<string, string>()
   let source = original
   for (const kind of ['secret', 'config'] as const) {
     const objects = Object.entries(file?.[`${kind}s`] ?? {})
@@ -70,11 +71,12 @@ export async function versionConfigsAndSecrets(
       const name =
         match?.name ?? nextVersionName(declaredName, [...all.map((each) => each.name), ...claimedNames])
       claimedNames.add(name)
-      if (name !== declaredName)
-        source = renameSecretOrConfig(withNameSupport(source), { kind, key, name }) ?? source
+      if (name === declaredName) continue
+      renamed.set(name, declaredName)
+      source = renameSecretOrConfig(withNameSupport(source), { kind, key, name }) ?? source
     }
   }
-  return { source, matchingIds }
+  return { source, matchingIds, renamed }
 }
 
 async function findByContent(
