@@ -1,11 +1,12 @@
 // Confirms a plan, applies it, and reports the result.
 import type { ActionOf } from '../../shared/actions/index.ts'
+import { keepsOldFiles } from '../../shared/compose/planSummary.ts'
 import { AppError } from '../../shared/errors.ts'
 import { isBeforeTurn, isPlanChanged } from '../../shared/state/deployTurn.ts'
 import type { Operation, OperationStep } from '../../shared/state/operation.ts'
 import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
 import { readFailedTasks } from './failedTasks.ts'
-import { hasChanges } from './formatPlan.ts'
+import { formatFinding, hasChanges } from './formatPlan.ts'
 import { canConfirm, showPlan } from './plan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
@@ -72,7 +73,9 @@ async function applyPlan(
   const result = await waitForDeploy(session, started, deadline)
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {
-    if (!options.quiet) terminal.out({ text: `${stack}: ${result.detail}.`, color: 'green' })
+    if (options.quiet) return 0
+    terminal.out({ text: `${stack}: ${result.detail}.`, color: 'green' })
+    terminal.err(...plan.findings.filter(keepsOldFiles).map(formatFinding))
     return 0
   }
   const outcome =

@@ -5,6 +5,10 @@ import type { PlanFinding, PlanItem, StackPlan } from '../model/swarm/stack.ts'
 export const preventsStart = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
   code === 'plan.imageMissing' || code === 'plan.noNodeFits' || code === 'plan.hostPathMissing'
 
+/** A successful deploy repeats these findings in its result, because it did not bring the project's new files. */
+export const keepsOldFiles = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
+  code === 'plan.volumeStale' || code === 'compose.codeHidden'
+
 export function getFindingTone(finding: Pick<PlanFinding, 'code' | 'severity'>): 'bad' | 'warn' | 'idle' {
   if (finding.severity === 'error' || preventsStart(finding)) return 'bad'
   return finding.severity === 'warning' ? 'warn' : 'idle'

@@ -1,3 +1,4 @@
+import { keepsOldFiles } from '../../../../shared/compose/planSummary.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Action, ActionOf } from '../../../../shared/actions/index.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -145,6 +146,8 @@ export async function startDeploy(
     state,
     requestedAtMs,
   )
+  for (const { message, hint } of plan.findings.filter(keepsOldFiles))
+    tools.addAdvice?.({ text: `${message} ${hint}` })
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
   return {
     target: { kind: 'stack', id: null, name: plan.stack },

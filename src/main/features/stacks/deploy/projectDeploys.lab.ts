@@ -212,7 +212,7 @@ secrets: { key: { file: key.txt } }
     project.write({
       'compose.yaml': `services:
   web: { image: "${IMAGE}", depends_on: { migrate: { condition: service_completed_successfully } }, deploy: { endpoint_mode: dnsrr } }
-  migrate: { image: "${IMAGE}", command: "true", deploy: { endpoint_mode: dnsrr } }
+  migrate: { image: "${IMAGE}", command: [sh, -c, exit], deploy: { endpoint_mode: dnsrr } }
 `,
     })
     await project.run(0, 'up --yes')
