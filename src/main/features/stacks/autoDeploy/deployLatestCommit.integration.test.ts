@@ -235,6 +235,19 @@ it('keeps an edited secret file, and holds back a commit that changes it', async
   expect(app.logged.join()).not.toContain('hush')
 })
 
+it('removes the config versions that it named, once no kept revision needs them', async () => {
+  const file = compose('nginx:1', '    configs: [page]\nconfigs: { page: { file: page.txt } }\n')
+  await deployFirst({ 'shop/compose.yml': file, 'shop/page.txt': '1' })
+  let last
+  for (const page of ['2', '3', '4', '5', '6', '7']) {
+    repository.commit(page, { 'shop/page.txt': page })
+    last = await runRule()
+  }
+  expect(last?.log.map(({ text }) => text).filter((text) => text.includes('unused'))).toEqual([
+    `Removed the unused config ${stack}_page_v2`,
+  ])
+}, 60_000)
+
 it('moves a stack to Git with its variables', async () => {
   const file = (image: string): string => compose(image, '    environment: ["COLOR=${COLOR}"]\n')
   await deployFirst({ 'shop/compose.yml': file('web:1') }, (source) => ({

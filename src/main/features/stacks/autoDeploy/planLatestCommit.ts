@@ -6,8 +6,10 @@ import {
   type GitLocation,
   type GitOrigin,
   type MergeChoices,
+  type NewObjectName,
   type StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { textOf } from '../../../../shared/util/json.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { withInheritedVariables } from '../revisions/inheritedVariables.ts'
@@ -112,12 +114,18 @@ export async function readNewestFiles(
 }
 
 /** Renames secrets and configs whose content has changed, because Docker cannot update them. */
-export async function renameChangedObjects(
+export const renameChangedObjects = async (...args: Parameters<typeof findNewNames>): Promise<StackSource> =>
+  withNames(args[2], await findNewNames(...args))
+
+const withNames = (source: StackSource, names: readonly NewObjectName[]): StackSource =>
+  names.reduce((files, name) => renameSecretOrConfig(files, name) ?? files, source)
+
+async function findNewNames(
   context: PlanContext & SecretAccess,
   { connectionId, stack }: NewestRequest,
   source: StackSource,
   signal: AbortSignal,
-): Promise<StackSource> {
+): Promise<NewObjectName[]> {
   const { stacks, state } = context
   const resolved = withInheritedVariables(source, stacks)
   try {
@@ -134,10 +142,10 @@ export async function renameChangedObjects(
       if (kind !== 'secret' || !live || !newName || data === '' || live.id in fingerprints) continue
       if ((await isSecretValue(context, {}, live, data, signal)) === false) names.push(newName)
     }
-    return names.reduce((files, name) => renameSecretOrConfig(files, name) ?? files, source)
+    return names
   } catch (error) {
     // Ignore invalid files here, because planning the deploy reports the same errors later.
-    if (error instanceof AppError && error.code === 'compose.invalid') return source
+    if (error instanceof AppError && error.code === 'compose.invalid') return []
     throw error
   }
 }
@@ -156,16 +164,13 @@ export async function planNewest(
   const [lastRevision] = history
   // Revisions from an edit, a rollback or a rotation have no plan.
   const lastPlan = history.find(({ document }) => document.plan !== null)?.document.plan
-  const resolved = withInheritedVariables(
-    await renameChangedObjects(context, request, request.source, signal),
-    stacks,
-  )
-  const createPlan = (prune: boolean): Promise<PendingPlan> =>
-    planSource(
-      context,
-      { ...request, ...resolved, prune, resolveImage: lastPlan?.resolveImage ?? 'always' },
-      signal,
-    )
+  const names = await findNewNames(context, request, request.source, signal)
+  const resolved = withInheritedVariables(withNames(request.source, names), stacks)
+  const resolveImage = lastPlan?.resolveImage ?? 'always'
+  const createPlan = async (prune: boolean): Promise<PendingPlan> => ({
+    ...(await planSource(context, { ...request, ...resolved, prune, resolveImage }, signal)),
+    renamedObjects: new Map(names.map(({ name }) => [name, versionOf(name).base])),
+  })
   const pending = await createPlan(true)
   if (pending.removed.some(({ name }) => Object.hasOwn(lastRevision?.document.digests ?? {}, name)))
     return pending
