@@ -6,7 +6,11 @@ import { readRepository } from './files/readRepository.ts'
 import { readStackFolder, readComposeFiles } from './files/readStackFolder.ts'
 import { withVisibleVariables } from './revisions/viewerSource.ts'
 import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
-import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
+import {
+  NAMED_OVERRIDE_CHOICE,
+  OVERRIDE_CHOICE,
+  readProjectRecord,
+} from '../../../shared/compose/projectRecord.ts'
 import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { withoutBuildNames } from './build/nameBuilds.ts'
@@ -34,10 +38,14 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
         isLocal: getCapabilities(clusters.connection(connectionId), [...nodes.values()], isUsersComputer)
           .isLocal,
       }
-      // A profile that is named now replaces the stored choice to exclude it.
+      // A profile or an override file that is named now replaces the stored choice to exclude it.
       const named = Object.fromEntries(
         Object.keys(stored ?? {})
-          .filter((id) => source.profiles.some((each) => id === `profiles.${each}`))
+          .filter(
+            (id) =>
+              source.profiles.some((each) => id === `profiles.${each}`) ||
+              (id === OVERRIDE_CHOICE && choices[NAMED_OVERRIDE_CHOICE]?.on),
+          )
           .map((id) => [id, { way: 'in' }]),
       )
       const result = translateProject(source, { ...options, choices: { ...stored, ...named, ...choices } })

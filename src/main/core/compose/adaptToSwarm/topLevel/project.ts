@@ -14,8 +14,8 @@ import type { RuleContext } from '../ruleContext.ts'
 /** Compose reads an override file without being asked. It is usually for development, and can publish admin tools. */
 export function adaptOverride(top: RuleContext): void {
   const { compose, asProject, project, choices } = top.stack
-  if (choices[NAMED_OVERRIDE_CHOICE]?.on) return
-  delete choices[NAMED_OVERRIDE_CHOICE]
+  const isNamed = choices[NAMED_OVERRIDE_CHOICE]?.on === true
+  if (!isNamed) delete choices[NAMED_OVERRIDE_CHOICE]
   const [main = '', override = ''] = compose
   if (project || compose.length !== 2 || !/(^|\/)(docker-)?compose\.ya?ml$/.test(main)) return
   if (!/(^|\/)(docker-)?compose\.override\.ya?ml$/.test(override)) return
@@ -29,7 +29,7 @@ export function adaptOverride(top: RuleContext): void {
       { id: 'out', label: 'Leave it out' },
       { id: 'in', label: 'Include it' },
     ],
-    way: asProject?.isLocal ? 'in' : 'out',
+    way: isNamed || asProject?.isLocal ? 'in' : 'out',
     report: (choice) => (choice.way === 'out' ? ['note', 'overrideLeftOut'] : undefined),
   })
   if (way === 'out') compose.pop()
