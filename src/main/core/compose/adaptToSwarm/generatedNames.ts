@@ -47,3 +47,7 @@ export const folderCopyLabel = 'swarmdeck.folder-copy'
 
 export const digestFiles = (files: readonly StackFile[]): string =>
   hash('sha256', JSON.stringify(files.map(({ path, text }) => `${path}\0${text}`).toSorted())).slice(0, 8)
+
+/** Returns the digest at the end of a copy's name. A volume with such a name is not always a copy. */
+export const findCopyDigest = (volume: string): string | undefined =>
+  /_([0-9a-f]{8})(?:_\d+)?$/.exec(volume)?.[1]

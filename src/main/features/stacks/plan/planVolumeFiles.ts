@@ -14,6 +14,7 @@ import { findMigrations } from '../startOrder/readStartOrder.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import {
   digestFiles,
+  findCopyDigest,
   folderCopyLabel,
   folderDigestLabel,
   folderLabel,
@@ -89,7 +90,8 @@ export function planVolumeFiles(
       listing,
       nodeVolumes,
     }
-    const isCopy = record !== null && new RegExp(`_${nameFromPath(folder)}_[0-9a-f]{8}$`).test(item.name)
+    const isCopy =
+      record !== null && item.name.includes(`_${nameFromPath(folder)}_${findCopyDigest(item.name)}`)
     const fill = isCopy
       ? planCopy(
           { ...volume, nodes: [...new Set(eligible.flat())] },
@@ -128,7 +130,7 @@ export function planVolumeFiles(
 function planCopy(volume: FolderVolume, migrations: ReadonlySet<string>): Fill {
   const { item, folder, mounts, nodeVolumes } = volume
   // A revision has at most those files of the folder that are also configs.
-  const files = volume.isListed || item.name.endsWith(`_${digestFiles(volume.files)}`) ? volume.files : []
+  const files = volume.isListed || findCopyDigest(item.name) === digestFiles(volume.files) ? volume.files : []
   const digest = digestFiles(inFolder(files, folder))
   const isInUse = mounts.some(
     ({ service }) => service.live && findFolderMount({ ...service, spec: service.live.spec }, item.name),

@@ -315,6 +315,14 @@ describe('a volume that was removed from the files', () => {
     expect(plan({ nodeVolumes: seen })).toMatchObject({ findings: [], items: [{ name: 'shop_data' }] })
   })
 
+  it('gets no note if it is an earlier copy of a folder', () => {
+    const name = 'shop_site_0123abcd'
+    const copy = { name, stack: 'shop', ...optionsAsSeen({}), folderDigest: 'digest' }
+    const reader = live('shop_web', spec(name, { Labels: stackLabels }))
+    const nodeVolumes = new Map(nodes.map(({ id }) => [id, [copy]]))
+    expect(plan({ live: [reader], nodeVolumes })).toMatchObject({ findings: [], items: [{ name }] })
+  })
+
   it('is not listed if an unpruned service still mounts it', () => {
     expect(plan({ live: [before], orphans: [before], nodeVolumes: seen })).toEqual({
       items: [],

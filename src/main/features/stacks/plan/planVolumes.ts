@@ -7,6 +7,7 @@ import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding, PlanItem, PlanVolume } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
+import { findCopyDigest } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
@@ -415,6 +416,11 @@ function planUnusedVolume(
 ): PlannedVolume {
   const locationText = formatList(nodesWithVolume.map(({ hostname }) => hostname))
   const wasMounted = liveVolumes.some((volume) => volume.name === name)
+  const isCopy =
+    findCopyDigest(name) !== undefined &&
+    nodesWithVolume.some(({ id }) =>
+      nodeVolumes.get(id)?.some((each) => each.name === name && each.folderDigest),
+    )
   return {
     item: {
       ...itemDefaults,
@@ -422,7 +428,9 @@ function planUnusedVolume(
       verb: 'leave',
       fields: [],
       fieldCount: 0,
-      note: `No service in ${stack} mounts this volume${wasMounted ? ' anymore' : ''}. The volume and its data will stay on ${locationText}`,
+      note: isCopy
+        ? 'An earlier copy of a folder, which stays while a rollback may need it'
+        : `No service in ${stack} mounts this volume${wasMounted ? ' anymore' : ''}. The volume and its data will stay on ${locationText}`,
       volume: {
         asked: null,
         nodes: nodesWithVolume.map(({ id, hostname }) => ({
@@ -433,18 +441,19 @@ function planUnusedVolume(
         })),
       },
     },
-    findings: wasMounted
-      ? [
-          {
-            severity: 'note',
-            code: 'plan.volumeLeft',
-            message: `The volume ${name} is no longer mounted. The volume and its data will stay on ${locationText}.`,
-            hint: 'Remove the volume when you no longer need its data.',
-            item: name,
-            kind: 'volume',
-            place: null,
-          },
-        ]
-      : [],
+    findings:
+      wasMounted && !isCopy
+        ? [
+            {
+              severity: 'note',
+              code: 'plan.volumeLeft',
+              message: `The volume ${name} is no longer mounted. The volume and its data will stay on ${locationText}.`,
+              hint: 'Remove the volume when you no longer need its data.',
+              item: name,
+              kind: 'volume',
+              place: null,
+            },
+          ]
+        : [],
   }
 }

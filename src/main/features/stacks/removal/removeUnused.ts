@@ -6,7 +6,11 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { folderCopyLabel, folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import {
+  findCopyDigest,
+  folderCopyLabel,
+  folderDigestLabel,
+} from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
@@ -23,8 +27,6 @@ import type { StackActionTools } from '../stackActionTools.ts'
 import { findUnusedObjects } from './generatedObjects.ts'
 
 const TIMEOUT_MS = 20_000
-/** The digest in a copy's name. It only spares the requests for other volumes. */
-const COPY_NAME = /_([0-9a-f]{8})(?:_\d+)?$/
 
 /** Cleans up after a successful deploy, before its last update, so that it still holds the stack's lock. */
 export async function* withUnusedRemoved(
@@ -51,7 +53,7 @@ async function removeUnused(
   log: string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const copies = items.filter(({ volume, name }) => volume?.asked === null && COPY_NAME.test(name))
+  const copies = items.filter(({ volume, name }) => volume?.asked === null && findCopyDigest(name))
   const known = stacks.revisions.listAll(swarmId, stack)
   const hasObjects = known.some(({ document }) =>
     document.plan?.items.some(({ kind }) => kind === 'secret' || kind === 'config'),
@@ -143,7 +145,7 @@ async function readMountHistory(
   history: readonly StoredRevision[],
   load: (revision: StoredRevision) => Promise<StackRequests>,
 ): Promise<{ readonly isWritten: boolean; readonly isComplete: boolean }> {
-  const digest = COPY_NAME.exec(volume)?.[1] ?? ''
+  const digest = findCopyDigest(volume) ?? ''
   const users = history.filter(({ document }) =>
     document.source.files.some(({ text }) => text.includes(digest)),
   )
