@@ -71,6 +71,16 @@ it('lists only the left-out mount of an ordinary project, and leaves no problem'
 })
 
 describe('builds', () => {
+  it('keep a service out that the user left out because of its build secrets', () => {
+    const text = `${services('web: { image: web }', 'api: { build: { secrets: [token] } }')}secrets: { token: { environment: TOKEN } }`
+    const list = (choices: AdaptChoices) => Object.keys(translate(text, { choices }).services).toSorted()
+    expect(list({ 'services.api': { way: 'omit' } })).toEqual(['web'])
+    expect([list({}), list({ 'services.api': { way: 'accept' } })]).toEqual([
+      ['api', 'web'],
+      ['api', 'web'],
+    ])
+  })
+
   it.each([
     ['a list', '["UNSET", "TOKEN", "EMPTY=", "V=${V:-2}"]'],
     ['a mapping', '{ UNSET: , TOKEN: , EMPTY: "", V: "${V:-2}" }'],

@@ -34,7 +34,7 @@ export function adaptUnrunnable(context: RuleContext): boolean {
   const { context: folder } = buildSectionOf(context) ?? {}
   const isRemote =
     !context.stack.project && typeof folder === 'string' && isRepositoryUrl(expandVariables(context, folder))
-  if (found.length === 0 && !isRemote) return false
+  if (found.length === 0 && !isRemote) return staysOmitted(context)
   const needs = joinNames([
     ...new Set(found.map(({ label }) => label)),
     ...(isRemote ? [REMOTE_CONTEXT] : []),
@@ -87,6 +87,27 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     if (way === 'accept' && path[0] === 'networks') warnIfAddressUsed(definition, text, at)
     dropEverywhere(context, ...path)
   }
+  return way === 'omit'
+}
+
+/** Version 0.3 refused build secrets. A service that the user left out for that reason must not start unasked. */
+function staysOmitted(context: RuleContext): boolean {
+  const id = `services.${context.service}`
+  const secrets = buildSectionOf(context)?.['secrets']
+  if (context.stack.choices[id] === undefined || !Array.isArray(secrets) || secrets.length === 0) return false
+  const { way } = context.propose({
+    id,
+    key: 'build',
+    effect: 'asked',
+    title: (choice) => `${context.service} is ${choice.way === 'omit' ? 'left out' : 'deployed'}`,
+    reason: 'Its build secrets are supported now.',
+    switchable: false,
+    textFor: [],
+    ways: [
+      { id: 'accept', label: 'Deploy it' },
+      { id: 'omit', label: 'Leave it out' },
+    ],
+  })
   return way === 'omit'
 }
 
