@@ -38,6 +38,7 @@ test.skipIf(!canStartLab)('a converted stack keeps its folders, relay, host port
   onTestFinished(async () => void (await app.close()))
   const target = {
     addresses: ['node1'],
+    clientAddress: '',
     run: (node: string, command: readonly string[]) => lab.exec(node, ...command),
   }
   const server = new ProjectServer(app, target, 150_000)

@@ -187,3 +187,30 @@ test.skipIf(!canStartLab)(
       }
   },
 )
+
+test.skipIf(!canStartLab)(
+  'a service that is not root can read its mounts and write to its data',
+  async () => {
+    const lab = await freshLab({ hosts: 1, managers: 1 })
+    onTestFinished(() => lab.down())
+    const project = createProjectFolder('user', {}, labTerminal(lab, [1]))
+    new TestRepository(project.folder).commit('Start', {
+      'compose.yaml': `services:
+  web:
+    build: .
+    volumes: [./instance:/app/instance, ./static:/site:ro, ./drafts:/site/drafts, ./app.env:/app.env:ro]
+`,
+      Dockerfile: 'FROM registry.lab:5000/web:1.0\nCOPY . /app\nUSER 1000\nCMD ["sleep", "1000"]\n',
+      'instance/seed/rows.txt': 'seed\n',
+      'app.env': 'APP_KEY=key\n',
+      ...staticFiles(400, 'page\n'),
+    })
+    project.write({ 'instance/local.db': 'local' })
+    const { code, out, err } = await project.run('up')
+    expect(code, out + err).toBe(0)
+    const script = `cd /app/instance; echo row >>seed/rows.txt; touch new seed/new
+echo $(ls) $(cat seed/rows.txt /app.env /site/000.txt /site/399.txt)`
+    const printed = await lab.exec('node1', 'sh', '-c', 'docker exec $(docker ps -q) sh -ec "$0"', script)
+    expect(printed.trim()).toBe('new seed seed row APP_KEY=key page 399')
+  },
+)

@@ -15,7 +15,7 @@ import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dropKey, hasKey, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
 import type { DeployedProject } from './deployedProject.ts'
-import type { Mount } from './service/parseMount.ts'
+import type { RelativeBind } from './service/inspectBind.ts'
 import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
 
 /** A change that a rule proposes for one key. */
@@ -92,7 +92,7 @@ export interface AdaptContext {
   readonly builds: Map<string, ProjectBuild>
   readonly relayedPorts: RelayedPort[]
   /** By project path, the relative bind mounts of all services. */
-  readonly binds: Map<string, readonly ServiceMount[]>
+  readonly binds: Map<string, readonly RelativeBind[]>
   /** By service, the targets of all of its mounts. */
   readonly targets: Map<string, readonly string[]>
   /** The fields of the project's record that describe its mounts. */
@@ -114,10 +114,6 @@ export interface AdaptContext {
   /** The Compose project that the stack replaces. */
   readonly project: RunningProject | undefined
   isChanged: boolean
-}
-
-export interface ServiceMount extends Mount {
-  readonly context: RuleContext
 }
 
 export interface IncludedFile {

@@ -180,16 +180,12 @@ describe('a read-only copy of a folder', () => {
   })
 
   test('blocks a migration that could start on an unreachable node', () => {
-    const labels = { 'com.docker.stack.namespace': 'shop', 'swarmdeck.run-once': 'true' }
+    const labels = { 'swarmdeck.run-once': 'true' }
     const migration = serviceWith([copyMount], { Labels: labels, Mode: { Replicated: {} } })
-    const app = {
-      ...serviceWith([], { Name: 'shop_app', Labels: { ...labels, 'swarmdeck.after': 'web:completed' } }),
-      name: 'shop_app',
-    }
     const reachable = new Map([['id-node1', []]])
-    expect(plan([migration, app], files, reachable).findings).toEqual(['error plan.volumeEmpty'])
+    expect(plan([migration], files, reachable).findings).toEqual(['error plan.volumeEmpty'])
     expect(plan([starting], files, reachable).findings).toEqual(['warning plan.volumeEmpty'])
-    expect(plan([migration, app], files, seen).findings).toEqual([])
+    expect(plan([migration], files, seen).findings).toEqual([])
   })
 
   test('cannot be mounted writable', () => {

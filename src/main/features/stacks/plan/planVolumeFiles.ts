@@ -10,7 +10,7 @@ import type {
 } from '../../../../shared/model/swarm/stack.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { isPlaceholder, pathInFolder, readMountedFiles } from '../../../core/compose/mountedFiles.ts'
-import { findMigrations } from '../startOrder/readStartOrder.ts'
+import { runsOnce } from '../startOrder/readStartOrder.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import {
   digestFiles,
@@ -36,6 +36,7 @@ interface VolumeFilesPlan {
 }
 
 type Source = Pick<StackSource, 'files' | 'compose' | 'listings'>
+type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint'>
 type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
 
 /** A volume that stands for a mounted folder. */
@@ -57,7 +58,7 @@ interface Fill {
   readonly files: readonly StackFile[]
   readonly nodes: readonly SwarmNode[]
   readonly labels: Readonly<Record<string, string>>
-  readonly findings: readonly PlanFinding[]
+  readonly problem: Problem | undefined
 }
 
 /**
@@ -93,10 +94,7 @@ export function planVolumeFiles(
     const isCopy =
       record !== null && item.name.includes(`_${nameFromPath(folder)}_${findCopyDigest(item.name)}`)
     const fill = isCopy
-      ? planCopy(
-          { ...volume, nodes: [...new Set(eligible.flat())] },
-          findMigrations(services.map(({ spec }) => spec)),
-        )
+      ? planCopy({ ...volume, nodes: [...new Set(eligible.flat())] })
       : planFirstFill({
           ...volume,
           nodes: nodes.filter((node) => eligible.every((each) => each.includes(node))),
@@ -111,11 +109,14 @@ export function planVolumeFiles(
       files: inFolder(fill.files, folder),
       node,
     }))
+    const findings = fill.problem
+      ? [{ ...fill.problem, item: item.name, kind: 'volume' as const, place: null }]
+      : []
     const count = fill.files.length === 1 ? '1 file' : `${fill.files.length} files`
     const note = `${item.note}. ${count} will be copied from ${folder}`
     return {
       item: fills.length * fill.files.length === 0 ? item : { ...item, note },
-      findings: fill.findings,
+      findings,
       fills,
     }
   })
@@ -127,7 +128,7 @@ export function planVolumeFiles(
 }
 
 /** A copy is named after its files, so it can be filled again on any node until a task uses it. */
-function planCopy(volume: FolderVolume, migrations: ReadonlySet<string>): Fill {
+function planCopy(volume: FolderVolume): Fill {
   const { item, folder, mounts, nodeVolumes } = volume
   // A revision has at most those files of the folder that are also configs.
   const files = volume.isListed || findCopyDigest(item.name) === digestFiles(volume.files) ? volume.files : []
@@ -135,137 +136,111 @@ function planCopy(volume: FolderVolume, migrations: ReadonlySet<string>): Fill {
   const isInUse = mounts.some(
     ({ service }) => service.live && findFolderMount({ ...service, spec: service.live.spec }, item.name),
   )
+  const isStarting = mounts.some(({ service }) => service.changes && service.migration === undefined)
   const reachable = volume.nodes.filter(({ id }) => nodeVolumes.has(id))
   // Without the digest, Docker has created an empty volume for a task.
-  const lacking = reachable.filter(({ id }) => findVolume(volume, id)?.folderDigest === undefined)
-  const unreachable = volume.nodes.filter(({ id }) => !nodeVolumes.has(id))
-  const starting = mounts.filter(({ service }) => service.changes && service.migration === undefined)
-  const findings: PlanFinding[] = []
-  if (mounts.some(({ isReadOnly }) => !isReadOnly))
-    findings.push(
-      volumeFinding(
-        item,
-        'error',
-        'plan.volumeIsCopy',
-        `The volume ${item.name} must be mounted read-only, because it is a copy of ${folder} that a later deploy removes.`,
-        'Remove “:ro” in the project’s own file instead, and deploy the project again.',
-      ),
+  const lacking = reachable.filter(({ id }) => findDigest(volume, id) === undefined)
+  const findProblem = (): Problem | undefined => {
+    if (mounts.some(({ isReadOnly }) => !isReadOnly))
+      return {
+        severity: 'error',
+        code: 'plan.volumeIsCopy',
+        message: `The volume ${item.name} must be mounted read-only, because it is a copy of ${folder} that a later deploy removes.`,
+        hint: 'Remove “:ro” in the project’s own file instead, and deploy the project again.',
+      }
+    if (isStarting && files.length === 0 && lacking.length > 0)
+      return {
+        severity: lacking.length === volume.nodes.length ? 'error' : 'warning',
+        code: 'plan.volumeEmpty',
+        message: `This version of the folder ${folder} is not on ${formatHostnames(lacking)}.`,
+        hint: 'Deploy the project from its folder or repository, at the version that you need.',
+      }
+    return (
+      (isStarting && !isInUse ? checkNodes(volume) : undefined) ??
+      (files.length > 0 ? checkDigests(volume, [digest]) : undefined)
     )
-  else if (starting.length > 0 && files.length === 0 && lacking.length > 0)
-    findings.push(
-      volumeFinding(
-        item,
-        lacking.length === volume.nodes.length ? 'error' : 'warning',
-        'plan.volumeEmpty',
-        `${formatHostnames(lacking)} ${lacking.length === 1 ? 'does' : 'do'} not have this version of the folder ${folder}.`,
-        'Deploy the project from its folder or repository, at the version that you need.',
-      ),
-    )
-  else if (starting.length > 0 && !isInUse && unreachable.length > 0)
-    findings.push(
-      unreachableFinding(
-        item,
-        unreachable,
-        starting.some(({ service }) => migrations.has(service.name)),
-      ),
-    )
-  else if (
-    files.length > 0 &&
-    reachable.some(({ id }) => (findVolume(volume, id)?.folderDigest ?? digest) !== digest)
-  )
-    findings.push(staleFinding(item, folder))
-  const labels = { [folderDigestLabel]: digest, [folderCopyLabel]: 'true' }
+  }
   // An interrupted deploy may have left an incomplete copy.
-  return { files, nodes: files.length === 0 ? [] : isInUse ? lacking : reachable, labels, findings }
+  const nodes = files.length === 0 ? [] : isInUse ? lacking : reachable
+  return {
+    files,
+    nodes,
+    labels: { [folderDigestLabel]: digest, [folderCopyLabel]: 'true' },
+    problem: findProblem(),
+  }
 }
 
 /** Only tracked files are sent, because the others are the data of the user's own computer. */
 function planFirstFill(volume: FolderVolume): Fill {
   const { item, folder, listing, nodeVolumes } = volume
-  const tracked = volume.files.filter(({ path }) => !listing.untracked.includes(path))
   const hasContent = listing.tracked.some((path) => !isPlaceholder(path))
   // A placeholder in a subfolder creates that folder. At the top, it could stop a database from initializing.
-  const files = tracked.filter(({ path }) => hasContent || pathInFolder(path, folder).includes('/'))
+  const files = volume.files.filter(
+    ({ path }) =>
+      !listing.untracked.includes(path) && (hasContent || pathInFolder(path, folder).includes('/')),
+  )
   const digest = digestFiles(inFolder(files, folder))
   const labels = { [folderDigestLabel]: digest }
   if (item.verb !== 'create') {
     // Version 0.3 also copied untracked files. A revision stores no files, so a rollback has nothing to compare.
     const current = listing.read === 'none' ? [] : [digest, digestFiles(inFolder(volume.files, folder))]
-    const digests = [...nodeVolumes.keys()].flatMap((id) => findVolume(volume, id) ?? [])
-    const isStale =
-      hasContent && digests.some(({ folderDigest }) => folderDigest && !current.includes(folderDigest))
-    return { files: [], nodes: [], labels, findings: isStale ? [staleFinding(item, folder)] : [] }
+    return { files, nodes: [], labels, problem: hasContent ? checkDigests(volume, current) : undefined }
   }
-  const unreachable = volume.nodes.filter(({ id }) => !nodeVolumes.has(id))
-  const isForData = volume.isProject && volume.mounts.some(({ isReadOnly }) => !isReadOnly)
-  const findings =
-    files.length > 0 && unreachable.length > 0
-      ? [unreachableFinding(item, unreachable, false)]
-      : listing.untracked.length > 0
-        ? [
-            volumeFinding(
-              item,
-              'note',
-              'plan.volumeEmpty',
-              `The volume ${item.name} will start without the files in ${folder} that Git does not track, such as ${listing.untracked[0]}.`,
-              'If the service needs them, commit them, or add “:ro” to the folder’s mounts.',
-            ),
-          ]
-        : hasContent
-          ? []
-          : [
-              volumeFinding(
-                item,
-                isForData ? 'note' : 'warning',
-                'plan.volumeEmpty',
-                `The volume ${item.name} will start empty: the stack’s files do not include the folder ${folder}.`,
-                `If ${folder} is on a node, mount it by its absolute path instead.`,
-              ),
-            ]
   // A project's empty volume gets the digest too, so that a later deploy notices new tracked files.
-  const isCreated = files.length > 0 || volume.isProject
-  return { files, nodes: volume.nodes.filter(({ id }) => isCreated && nodeVolumes.has(id)), labels, findings }
+  const nodes = volume.nodes.filter(({ id }) => (files.length > 0 || volume.isProject) && nodeVolumes.has(id))
+  const [untracked] = listing.untracked
+  // A folder for data usually starts empty.
+  const isForData = volume.mounts.some(({ isReadOnly, service }) => !isReadOnly && !runsOnce(service.spec))
+  const missingFiles: Problem = {
+    severity: volume.isProject && isForData ? 'note' : 'warning',
+    code: 'plan.volumeEmpty',
+    message: untracked
+      ? `The volume ${item.name} will start without the files in ${folder} that Git does not track, such as ${untracked}.`
+      : `The volume ${item.name} will start empty: the stack’s files do not include the folder ${folder}.`,
+    hint: untracked
+      ? 'If the service needs them, commit them, or add “:ro” to the folder’s mounts.'
+      : `If ${folder} is on a node, mount it by its absolute path instead.`,
+  }
+  const unreachable = files.length > 0 ? checkNodes(volume) : undefined
+  return {
+    files,
+    nodes,
+    labels,
+    problem: unreachable ?? (untracked || !hasContent ? missingFiles : undefined),
+  }
 }
 
-const findVolume = ({ item, nodeVolumes }: FolderVolume, nodeId: string) =>
-  nodeVolumes.get(nodeId)?.find(({ name }) => name === item.name)
+function checkDigests(volume: FolderVolume, current: readonly string[]): Problem | undefined {
+  const digests = [...volume.nodeVolumes.keys()].flatMap((id) => findDigest(volume, id) ?? [])
+  if (digests.every((digest) => current.includes(digest))) return undefined
+  return {
+    severity: 'warning',
+    code: 'plan.volumeStale',
+    message: `The folder ${volume.folder} has changed, but the volume ${volume.item.name} keeps the old files.`,
+    hint: 'If the volume holds the services’ data, ignore this. Otherwise, add “:ro” to the folder’s mounts, and confirm once that the volume is left behind. Each deploy will then update the files.',
+  }
+}
+
+/** A migration would succeed on an empty folder, so it must not start. */
+function checkNodes({ item, mounts, nodes, nodeVolumes }: FolderVolume): Problem | undefined {
+  const unreachable = nodes.filter(({ id }) => !nodeVolumes.has(id))
+  if (unreachable.length === 0) return undefined
+  return {
+    severity: mounts.some(({ service }) => runsOnce(service.spec)) ? 'error' : 'warning',
+    code: 'plan.volumeEmpty',
+    message: `The volume ${item.name} will start empty: ${formatHostnames(unreachable)} cannot be reached.`,
+    hint: 'Restore the connection to each node, or pin the service to a reachable node.',
+  }
+}
+
+const findDigest = ({ item, nodeVolumes }: FolderVolume, nodeId: string): string | undefined =>
+  nodeVolumes.get(nodeId)?.find(({ name }) => name === item.name)?.folderDigest
 
 const inFolder = (files: readonly StackFile[], folder: string): StackFile[] =>
   files.map((file) => ({ ...file, path: pathInFolder(file.path, folder) }))
 
 const formatHostnames = (nodes: readonly SwarmNode[]): string =>
   formatList(nodes.map(({ hostname }) => hostname))
-
-const volumeFinding = (
-  { name }: PlanItem,
-  severity: PlanFinding['severity'],
-  code: string,
-  message: string,
-  hint: string,
-): PlanFinding => ({ severity, code, message, hint, item: name, kind: 'volume', place: null })
-
-const staleFinding = (item: PlanItem, folder: string): PlanFinding =>
-  volumeFinding(
-    item,
-    'warning',
-    'plan.volumeStale',
-    `The folder ${folder} has changed, but the volume ${item.name} keeps the old files.`,
-    'If the volume holds the services’ data, ignore this. Otherwise, add “:ro” to the folder’s mounts, and confirm once that the volume is left behind. Each deploy will then update the files.',
-  )
-
-/** A migration would succeed on an empty folder, so it must not start. */
-const unreachableFinding = (
-  item: PlanItem,
-  nodes: readonly SwarmNode[],
-  isForMigration: boolean,
-): PlanFinding =>
-  volumeFinding(
-    item,
-    isForMigration ? 'error' : 'warning',
-    'plan.volumeEmpty',
-    `The volume ${item.name} will start empty: ${formatHostnames(nodes)} cannot be reached.`,
-    'Restore the connection to each node, or pin the service to a reachable node.',
-  )
 
 /** Finds the mount in which this volume replaces a bind-mounted folder, or returns null. */
 function findFolderMount(service: DesiredService, volume: string) {

@@ -5,13 +5,7 @@ import { isPlaceholder } from '../../mountedFiles.ts'
 import { findChoice } from '../ruleContext.ts'
 import { readStages } from './builtImage.ts'
 import { canStoreInSwarm } from './fileObjects.ts'
-import {
-  hasDatabaseFile,
-  inspectBind,
-  userFilesPattern,
-  writableFilePattern,
-  type RelativeBind,
-} from './inspectBind.ts'
+import { hasDatabaseFile, userFilesPattern, writableFilePattern, type RelativeBind } from './inspectBind.ts'
 import { findKeptMount, type KeptMount } from './keptMount.ts'
 
 export interface BindDecision {
@@ -25,7 +19,7 @@ export interface BindDecision {
 export function decideBind(bind: RelativeBind): BindDecision {
   const { context, projectPath, listing } = bind
   const { asProject, binds, mounted, runOnce, choices } = context.stack
-  const all = (binds.get(projectPath) ?? []).map(inspectBind)
+  const all = binds.get(projectPath) ?? []
   const isForMigrations =
     asProject !== undefined &&
     bind.hasTrackedContent &&

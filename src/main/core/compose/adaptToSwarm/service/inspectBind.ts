@@ -5,11 +5,13 @@ import { isCopiedBy } from '../../dockerfileStages.ts'
 import { hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
 import { isAtOrBelow, isPlaceholder, pathInFolder, readMountedFiles } from '../../mountedFiles.ts'
 import { toProjectPath } from '../referencedFiles.ts'
-import type { RuleContext, ServiceMount } from '../ruleContext.ts'
+import type { RuleContext } from '../ruleContext.ts'
 import { buildContextOf, readIgnoreRules, readStages } from './builtImage.ts'
 import { areSecrets } from './fileObjects.ts'
+import type { Mount } from './parseMount.ts'
 
-export interface RelativeBind extends ServiceMount {
+export interface RelativeBind extends Mount {
+  readonly context: RuleContext
   /** The source without `./` and a trailing slash. */
   readonly path: string
   readonly projectPath: string
@@ -55,8 +57,8 @@ const setupFilePattern =
 /** A database file in these folders is not the application's data. */
 const foreignFolderPattern = /(^|\/)(\.[^/]*(cache|venv|tox)|\.vs|node_modules|venv|vendor|tests?|fixtures)\//
 
-export function inspectBind(mount: ServiceMount): RelativeBind {
-  const { context, target, readOnly } = mount
+export function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
+  const { target, readOnly } = mount
   const { stack } = context
   const path = mount.source.replace(/^(\.\/)+/, '').replace(/\/$/, '') || '.'
   const projectPath = toProjectPath(context, path)
@@ -83,6 +85,7 @@ export function inspectBind(mount: ServiceMount): RelativeBind {
   const content = listing.tracked.filter((each) => !isPlaceholder(each))
   return {
     ...mount,
+    context,
     path,
     projectPath,
     cleanTarget: target.replace(/(.)\/+$/, '$1'),

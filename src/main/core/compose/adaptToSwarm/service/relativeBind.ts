@@ -12,7 +12,6 @@ import {
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { digestFiles, folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
-import { toProjectPath } from '../referencedFiles.ts'
 import { definitionsOf, expandVariables, imageOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { decideBind, type BindDecision } from './decideBind.ts'
@@ -67,8 +66,8 @@ export function recordBinds(context: RuleContext): void {
     targets.set(service, [...(targets.get(service) ?? []), targetOf(item)])
     const mount = resolveMount(context, item)
     if (mount === null || !isProjectPath(mount)) continue
-    const path = toProjectPath(context, mount.source)
-    binds.set(path, [...(binds.get(path) ?? []), { ...mount, context }])
+    const bind = inspectBind(context, mount)
+    binds.set(bind.projectPath, [...(binds.get(bind.projectPath) ?? []), bind])
   }
 }
 
@@ -81,7 +80,7 @@ const isRelativeBind = (context: RuleContext, item: unknown): boolean =>
 
 /** Returns the mount's replacement. An empty list removes the mount. */
 export function adaptRelativeBind(context: RuleContext, item: unknown, mount: Mount): readonly unknown[] {
-  const bind = inspectBind({ ...mount, context })
+  const bind = inspectBind(context, mount)
   const decision = decideBind(bind)
   const choice = proposeReplacement(bind, item, decision)
   if (!choice.on) return [item]
@@ -222,8 +221,7 @@ function replaceBind(
   const isNfs = (findSavedShare(context, way)?.share.kind ?? way) === 'nfs'
   const isNamedAfterFiles = isCopy && way === 'local'
   // Through the image, the user's local data would reach a new volume.
-  const hasLocalData =
-    !isCopy && (context.stack.binds.get(projectPath) ?? []).map(inspectBind).some(copiesLocalFiles)
+  const hasLocalData = !isCopy && context.stack.binds.get(projectPath)?.some(copiesLocalFiles)
   const flags = [
     ...(bind.readOnly || isNamedAfterFiles ? ['ro'] : []),
     ...(isNfs || hasLocalData ? ['nocopy'] : []),
