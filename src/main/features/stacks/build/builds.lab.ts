@@ -328,6 +328,16 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(err).toContain('failed with exit code 1: •••••• ••••••••••••')
     expect(output + err).not.toContain('hush')
     expect(await docker(1, 'secret ls --format {{.Name}}')).not.toContain('private_')
+
+    const { stacks } = app.app.handlers
+    const target = { connectionId: app.connectionId, stack: 'private' }
+    const read = await stacks.readFolder({ path: project.folder }, app.context)
+    const { source } = await stacks.adapt({ ...target, source: { ...read, env }, choices: {} }, app.context)
+    const plan = await stacks.plan({ ...target, source, prune: false, resolveImage: 'always' }, app.context)
+    const failed = await app.runToEnd({ kind: 'stack.deploy', stack: 'private', plan: plan.id })
+    expect(JSON.stringify(failed)).toContain('••••••')
+    expect(JSON.stringify([plan, failed])).not.toContain('hush')
+    expect(app.hasRecorded('hush'), 'the log, the audit log and the alerts').toBe(false)
   })
 
   test('warns if a volume hides changed files of a build', async () => {

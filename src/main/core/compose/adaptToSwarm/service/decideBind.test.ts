@@ -94,6 +94,18 @@ describe('a folder below COPY . .', () => {
     expect(record.leftOut).toEqual({ web: [mount.split(':')[1]] })
   })
 
+  it.each([
+    ['COPY . /app', '/www', 'config /www/a.css'],
+    ['COPY static/a.css /app/', '/www', 'config /www/a.css'],
+    ['COPY . /app', '/app/static', ''],
+    ['COPY static /www', '/www/', ''],
+    ['COPY static/a.css /www/', '/www', ''],
+    ['COPY . .', '/www', ''],
+  ])('stays mounted if the image has it elsewhere: %s, mounted at %s', (copy, target, expected) => {
+    const files = { Dockerfile: `FROM nginx\n${copy}`, 'static/a.css': 'a' }
+    expect(translate([web(`./static:${target}:ro`)], files).mounts).toEqual({ web: expected })
+  })
+
   it('does not start with local data that the image contains', () => {
     const listings = { db: { untracked: ['db/app.db'] } }
     const optionsOf = (files: Files) =>

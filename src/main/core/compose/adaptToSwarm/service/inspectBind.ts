@@ -1,11 +1,12 @@
 // Gathers the facts about a bind mount of a project's file or folder.
+import { posix } from 'node:path'
 import { isDatabaseFile } from '../../../../../shared/databases/databaseFiles.ts'
 import type { MountListing, StackFile } from '../../../../../shared/model/swarm/stack.ts'
 import { isCopiedBy } from '../../dockerfileStages.ts'
-import { hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
+import { cleanPath, hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
 import { isAtOrBelow, isPlaceholder, pathInFolder, readMountedFiles } from '../../mountedFiles.ts'
 import { toProjectPath } from '../referencedFiles.ts'
-import type { RuleContext } from '../ruleContext.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { buildContextOf, readIgnoreRules, readStages } from './builtImage.ts'
 import { areSecrets } from './fileObjects.ts'
 import type { Mount } from './parseMount.ts'
@@ -98,6 +99,7 @@ export function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
     isInImage:
       hasCodeName &&
       !userFilesPattern.test(inBuild) &&
+      mayCopyTo(context, inBuild, cleanPath(expandVariables(context, target))) &&
       copiesCode(
         context,
         inBuild,
@@ -122,6 +124,21 @@ function copiesCode(context: RuleContext, path: string, files: readonly string[]
   return copiesAny(
     context,
     files.filter((file) => file === path || !setupFilePattern.test(file)),
+  )
+}
+
+/** False only if the Dockerfile shows that the image has this path's files in another place than `target`. */
+function mayCopyTo(context: RuleContext, path: string, target: string): boolean {
+  if (path === '' || buildOutputPattern.test(path)) return true
+  return (readStages(context)?.copies ?? []).some(({ sources, destination, isUsed }) =>
+    sources.some((written) => {
+      const source = cleanPath(`./${written}`)
+      if (!isUsed || !(isCopiedBy(source, path) || isAtOrBelow(source, path))) return false
+      if (destination === null || /[*?[]/.test(source)) return true
+      if (!isAtOrBelow(path, source)) return isAtOrBelow(destination, target)
+      const inside = source === path ? ['', posix.basename(path)] : [pathInFolder(path, source)]
+      return inside.some((each) => posix.join(destination, each) === target)
+    }),
   )
 }
 
