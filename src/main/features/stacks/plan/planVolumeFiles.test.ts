@@ -116,6 +116,26 @@ test('sends only the tracked files of a writable folder, and says so', () => {
   expect(plan([]).findings).toMatchObject([{ message: expect.stringContaining('such as site/local.db') }])
 })
 
+test('blocks a migration whose changed files are in a volume that it shares', () => {
+  const spec = {
+    Labels: { 'swarmdeck.run-once': 'true' },
+    Mode: { Replicated: {} },
+    TaskTemplate: { ...web.spec.TaskTemplate, RestartPolicy: { Condition: 'none' } },
+  }
+  const volume = { name: 'shop_site', stack: 'shop', options: {}, passwordMark: '', folderDigest: 'old' }
+  const check = (services: DesiredService[], path: string) =>
+    planVolumeFiles(
+      [item('leave')],
+      services,
+      project([file(path)]),
+      nodes,
+      new Map([['id-node2', [volume]]]),
+    ).findings[0]?.severity
+  const both = [web, { ...web, name: 'shop_migrate', spec }]
+  expect(check(both, 'site/002.sql')).toBe('error')
+  expect([check(both, 'site/a.css'), check([web], 'site/002.sql')]).toEqual(['warning', 'warning'])
+})
+
 describe('a read-only copy of a folder', () => {
   const name = `shop_site_${digestFiles(files.slice(0, 1))}`
   const copyMount = { ...mount, Source: name, ReadOnly: true }

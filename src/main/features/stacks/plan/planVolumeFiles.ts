@@ -213,11 +213,17 @@ function planFirstFill(volume: FolderVolume): Fill {
 function checkDigests(volume: FolderVolume, current: readonly string[]): Problem | undefined {
   const digests = [...volume.nodeVolumes.keys()].flatMap((id) => findDigest(volume, id) ?? [])
   if (digests.every((digest) => current.includes(digest))) return undefined
+  // A migration can also be a job that only writes to the folder, such as one that collects static files.
+  const skipsMigration =
+    volume.mounts.some(({ service }) => runsOnce(service.spec)) &&
+    volume.listing.tracked.some((path) => /\.sql$|migrat/i.test(path))
   return {
-    severity: 'warning',
+    severity: skipsMigration ? 'error' : 'warning',
     code: 'plan.volumeStale',
     message: `The folder ${volume.folder} has changed, but the volume ${volume.item.name} keeps the old files.`,
-    hint: 'If the volume holds the services’ data, ignore this. Otherwise, add “:ro” to the folder’s mounts, and confirm once that the volume is left behind. Each deploy will then update the files.',
+    hint: skipsMigration
+      ? 'The migration would miss the new files. Move them to a folder that only the migration mounts, or add “:ro” to all of this folder’s mounts.'
+      : 'If the volume holds the services’ data, ignore this. Otherwise, add “:ro” to the folder’s mounts, and confirm once that the volume is left behind. Each deploy will then update the files.',
   }
 }
 
