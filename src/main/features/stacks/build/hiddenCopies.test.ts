@@ -21,6 +21,8 @@ test('warns if the copied files changed, or may have changed', () => {
     },
   ])
   expect(warn({ ...assets, Target: '/app/dist' })).toHaveLength(1)
+  const VolumeOptions = { Labels: { 'swarmdeck.folder': 'dist' } }
+  expect(warn({ ...assets, Target: '/app/dist', VolumeOptions }), 'from another stage').toHaveLength(1)
 })
 
 test.each<[string, Parameters<typeof warn>]>([

@@ -10,13 +10,13 @@ export const COPIES_LABEL = 'swarmdeck.copies'
 
 const mountsOf = (spec: ServiceSpec): readonly MountSpec[] => spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
 
-/** Leaves out a volume that replaces a folder, because `planVolumeFiles` compares its files. */
+/** For a volume that replaces a folder, `planVolumeFiles` compares the files that come from the project. */
 export const listHiddenCopies = (spec: ServiceSpec, { copies }: Pick<BuildDigest, 'copies'>) =>
   mountsOf(spec).flatMap(({ Type, Source: volume, Target, VolumeOptions }) => {
     const target = Target?.replace(/\/+$/, '') ?? ''
     const hash = copies.get(target)
-    const isPlainVolume = Type === 'volume' && VolumeOptions?.Labels?.[folderLabel] === undefined
-    return isPlainVolume && volume && hash !== undefined ? { volume, target, hash } : []
+    const isCompared = hash !== null && VolumeOptions?.Labels?.[folderLabel] !== undefined
+    return Type === 'volume' && !isCompared && volume && hash !== undefined ? { volume, target, hash } : []
   })
 
 /** @param current the service's deployed spec, and the `COPIES_LABEL` of its image */
