@@ -171,6 +171,7 @@ const stacks = {
       encoder: service('trap "sleep 70; exit 0" TERM; sleep 1000000 & wait', {}, { stop_grace_period: '2m' }),
       report: service('sleep 2; [ ! -e /faults/report ]', every('60s'), { volumes: [FAULTS] }),
       digest: service('sleep 2', every('12h')),
+      mailer: service('sleep 8', { ...onMain, ...every('60s') }, checked('mailer')),
     },
   },
   media: {
@@ -201,7 +202,6 @@ const stacks = {
       search: service(SERVE, onMain, checked('search', '240s')),
       index: service(SERVE, onMain, checked('index', '60s')),
       backend: service(SERVE, { ...onMain, ...untilSuccess }, checked('backend')),
-      mailer: service('sleep 8', { ...onMain, ...every('60s') }, checked('mailer')),
       // It shares the health check of a server, and never passes it.
       migrate: service('sleep 35', { ...onMain, ...untilSuccess }, { healthcheck: { test: 'exit 1' } }),
       gateway: service(SERVE, { mode: 'global', ...place('node.labels.gateway==true') }, hostPort(8084)),
