@@ -14,6 +14,8 @@ export interface DockerfileCopy {
 export interface DockerfileStages {
   /** The image that the target starts from, directly or through other stages. */
   readonly baseImage: string
+  /** True if the Dockerfile replaces the base image's `ENTRYPOINT` or `CMD`. */
+  readonly hasOwnCommand: boolean
   readonly copies: readonly DockerfileCopy[]
 }
 
@@ -24,6 +26,7 @@ interface Stage {
   readonly needs: Stage[]
   readonly copies: Omit<DockerfileCopy, 'isUsed'>[]
   workdir: string | null
+  hasOwnCommand: boolean
 }
 
 /** Returns null if the Dockerfile does not have the target. The default target is the last stage. */
@@ -63,8 +66,10 @@ export function readDockerfileStages(
         needs: parent ? [parent] : [],
         copies: [],
         workdir: parent?.workdir ?? null,
+        hasOwnCommand: parent?.hasOwnCommand ?? false,
       })
     } else if (stage && keyword === 'WORKDIR') stage.workdir = resolvePath(stage.workdir, operands[0])
+    else if (stage && (keyword === 'ENTRYPOINT' || keyword === 'CMD')) stage.hasOwnCommand = true
     else if (stage && keyword === 'RUN')
       for (const word of words.filter((each) => /^--mount=(?!.*(from=|type=(?!bind)))/.test(each)))
         stage.copies.push({
@@ -84,6 +89,7 @@ export function readDockerfileStages(
   for (const { parent } of inherited) if (parent) inherited.add(parent)
   return {
     baseImage: built.baseImage,
+    hasOwnCommand: built.hasOwnCommand,
     copies: stages.flatMap((stage) =>
       stage.copies.map(({ sources, destination }) => ({
         sources,

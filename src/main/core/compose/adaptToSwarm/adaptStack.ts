@@ -184,7 +184,7 @@ function adaptFiles(stack: AdaptContext, variables: Record<string, string>): voi
     for (const definition of remaining) rule(definition)
   if (stack.project || stack.deployed?.isConverted)
     for (const service of listServices()) keepRunningPorts(service)
-  if (stack.asProject && !stack.project) for (const service of listServices()) labelBuiltDatabase(service)
+  if (stack.asProject) for (const service of listServices()) labelBuiltDatabase(service)
   if (stack.asProject) adaptEndpoints(listServices())
   for (const file of files) adaptTopLevel(file)
   adaptVersions(files, remaining, stack.isChanged)

@@ -2,12 +2,13 @@
 import { posix } from 'node:path'
 import { BASE_IMAGE_LABEL } from '../../../../../shared/databases/baseImage.ts'
 import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
-import { ensureMap } from '../../../../../shared/yaml/yamlNodes.ts'
+import { ensureMap, seqIn } from '../../../../../shared/yaml/yamlNodes.ts'
 import { readDockerignore } from '../../dockerignore.ts'
 import { readDockerfileStages, type DockerfileStages } from '../../dockerfileStages.ts'
 import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'
-import { expandPath, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
+import { definitionsOf, expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment } from './assignments.ts'
+import { parseMount } from './parseMount.ts'
 
 /** Returns the service's build context relative to the project root, or undefined if it is not built. */
 export function buildContextOf(context: RuleContext): string | undefined {
@@ -38,13 +39,20 @@ export function readIgnoreRules(context: RuleContext): (path: string) => boolean
   return readDockerignore(read(`${dockerfile}.dockerignore`) ?? read('.dockerignore') ?? '')
 }
 
-/** The image that tells which program the service runs. A conversion keeps the image that is running. */
-export const baseImageOf = (context: RuleContext): string =>
-  (context.stack.project ? undefined : readStages(context)?.baseImage) ?? imageOf(context)
+/** Returns the database's image that the service is built from. A conversion keeps the image that is running. */
+export function findBuiltDatabase(context: RuleContext): string | undefined {
+  const { baseImage: image = '', hasOwnCommand } = (context.stack.project ? null : readStages(context)) ?? {}
+  // With its own command and nowhere to keep data, the service only uses the image's tools.
+  const hasWritableMount = definitionsOf(context).some(({ node }) =>
+    seqIn(node, 'volumes')?.items.some((item) => parseMount(context, item)?.readOnly !== true),
+  )
+  const isDatabase = !image.includes('$') && isDatabaseImage({ image, labels: {} })
+  return isDatabase && (!hasOwnCommand || hasWritableMount) ? image : undefined
+}
 
 export function labelBuiltDatabase(context: RuleContext): void {
-  const image = readStages(context)?.baseImage ?? ''
-  if (image.includes('$') || !isDatabaseImage({ image, labels: {} })) return
+  const image = findBuiltDatabase(context)
+  if (image === undefined) return
   context.propose({
     key: 'deploy',
     idSuffix: 'baseImage',

@@ -5,7 +5,7 @@ import {
   isDatabaseImage,
   isDatabasePort,
 } from '../../../../../shared/databases/databasePorts.ts'
-import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { definitionsOf, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   ensureMap,
@@ -23,7 +23,7 @@ import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
 import { isLoopbackAddress, isWildcardAddress } from '../../../../../shared/network/portRelay.ts'
 import type { ComposePort } from '../../composeFile.ts'
 import { parsePorts } from '../../load/serviceAttachments.ts'
-import { baseImageOf } from './builtImage.ts'
+import { findBuiltDatabase } from './builtImage.ts'
 import { isConvertedPort } from './convertedPorts.ts'
 
 /** The relay's configuration must fit in an environment variable. */
@@ -163,17 +163,12 @@ function splitPort(context: RuleContext, text: string): readonly string[] {
 function isDatabaseTarget(context: RuleContext, target: string): boolean {
   if (context.stack.keepsDatabasePorts) return false
   const port = parseInt(expandVariables(context, target).split(colon).at(-1) ?? '', 10)
-  return isDatabasePort({ image: baseImageOf(context), labels: {} }, port)
+  return isDatabasePort({ image: imageOf(context), labels: {} }, port)
 }
 
 /** If the port is a database port, proposes to stop publishing it. Returns true if the port is removed. */
 function proposePrivatePort(context: RuleContext, item: unknown, target: string): boolean {
   if (!isDatabaseTarget(context, target)) return false
-  // Version 0.3 did not recognize a built database, and clients may rely on its port.
-  const isBuilt = context.stack.builds.has(context.service ?? '')
-  const wasPublished = context.stack.deployed?.services
-    .get(context.service ?? '')
-    ?.some((node) => seqIn(node, 'ports')?.items.some((each) => portId(each) === portId(item)))
   return context.propose({
     key: 'ports',
     idSuffix: portId(item),
@@ -182,7 +177,6 @@ function proposePrivatePort(context: RuleContext, item: unknown, target: string)
     reason: databaseReason,
     hint: 'Services on the same network can connect without a published port.',
     ways: [internalOnly, { ...everywhere, label: 'Keep publishing the port' }],
-    way: isBuilt && wasPublished ? everywhere.id : internalOnly.id,
     noOpOption: everywhere.id,
     report: ({ on }) => (on ? ['note', 'portLeftOut'] : undefined),
     at: item,
@@ -257,7 +251,7 @@ export function adaptEndpoints(services: readonly RuleContext[]): void {
 }
 
 function proposeDnsrr(context: RuleContext): void {
-  const image = baseImageOf(context)
+  const image = findBuiltDatabase(context) ?? imageOf(context)
   if (!isDatabaseImage({ image, labels: {} }) && !BROKER_IMAGES.test(image)) return
   if (definitionsOf(context).some(({ node }) => hasKey(mapIn(node, 'deploy'), 'endpoint_mode'))) return
   const { on } = context.propose({
