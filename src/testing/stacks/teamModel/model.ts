@@ -92,8 +92,11 @@ export class TeamModel {
 
   /** `newest` is the newest revision after the step. A step without changes may not have added one. */
   record(release: Release, newest: Revision): void {
-    if (newest.id !== this.revisions[0]?.id)
-      this.revisions = [newest, ...this.revisions].slice(0, SHARED_REVISIONS)
+    if (newest.id !== this.revisions[0]?.id) this.revisions = [newest, ...this.revisions]
+    const wayBack = [this.revisions.find((each) => !isBroken(each.release)), this.defaultRollbackTarget]
+    this.revisions = this.revisions.filter(
+      (each, index) => index < SHARED_REVISIONS || wayBack.includes(each),
+    )
     if (isBroken(release)) return
     this.running = release
     this.deployedSecrets.add(release.secret)
