@@ -64,7 +64,8 @@ interface Named {
 }
 
 const listPorts = (spec: ServiceSpec): readonly PortSpec[] => spec.EndpointSpec?.Ports ?? []
-const listMounts = (spec: ServiceSpec): readonly MountSpec[] => spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
+export const listMounts = (spec: ServiceSpec): readonly MountSpec[] =>
+  spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
 
 export const readPorts = (spec: ServiceSpec): PortSetting[] => listPorts(spec).flatMap(portOf)
 export const readMounts = (spec: ServiceSpec): MountSetting[] => listMounts(spec).flatMap(mountOf)

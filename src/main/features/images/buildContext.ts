@@ -9,6 +9,7 @@ import type { StackFile } from '../../../shared/model/swarm/stack.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { readDockerignore } from '../../core/compose/dockerignore.ts'
+import { isAtOrBelow } from '../../core/compose/mountedFiles.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
 import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, readLinkedText, type GitIndex } from '../../core/git/gitIndex.ts'
@@ -226,7 +227,6 @@ const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
   return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && isExcluded(path)
 }
 
-const isAtOrBelow = (path: string, other: string): boolean => path === other || path.startsWith(`${other}/`)
 const depth = (path: string): number => path.split('/').length
 const normalizePath = (path: string): string => {
   const segments = path.split('/').filter((part) => part !== '' && part !== '.')

@@ -1,6 +1,7 @@
 // Docker fills a volume from the image only while the volume is empty, so it hides the files of later builds.
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { folderLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { BuildDigest } from './buildContexts.ts'
 import type { NamedSpec } from './locateImages.ts'
@@ -8,11 +9,9 @@ import type { NamedSpec } from './locateImages.ts'
 /** The image label with the hashes of the files that a build copied to its volumes' targets. */
 export const COPIES_LABEL = 'swarmdeck.copies'
 
-const mountsOf = (spec: ServiceSpec): readonly MountSpec[] => spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
-
 /** For a volume that replaces a folder, `planVolumeFiles` compares the files that come from the project. */
 export const listHiddenCopies = (spec: ServiceSpec, { copies }: Pick<BuildDigest, 'copies'>) =>
-  mountsOf(spec).flatMap(({ Type, Source: volume, Target, VolumeOptions }) => {
+  listMounts(spec).flatMap(({ Type, Source: volume, Target, VolumeOptions }) => {
     const target = Target?.replace(/\/+$/, '') ?? ''
     const hash = copies.get(target)
     const isCompared = hash !== null && VolumeOptions?.Labels?.[folderLabel] !== undefined
@@ -26,7 +25,7 @@ export const warnAboutHiddenCopies = (
   current: { readonly spec: ServiceSpec; readonly hashes: string },
 ): PlanFinding[] =>
   listHiddenCopies(spec, build)
-    .filter(({ volume }) => mountsOf(current.spec).some(({ Source }) => Source === volume))
+    .filter(({ volume }) => listMounts(current.spec).some(({ Source }) => Source === volume))
     .filter(({ hash }) => hash === null || !current.hashes.includes(hash))
     .map(({ volume, target }) => ({
       severity: 'warning',

@@ -25,6 +25,7 @@ import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { findUnusedObjects } from './generatedObjects.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 
 const TIMEOUT_MS = 20_000
 
@@ -136,8 +137,6 @@ async function removeUnused(
       )
   }
 }
-
-const listMounts = (spec: ServiceSpec) => spec.TaskTemplate?.ContainerSpec?.Mounts ?? []
 
 /** `isComplete` means that every revision since the volume's creation is known. */
 async function readMountHistory(
