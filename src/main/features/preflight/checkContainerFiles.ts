@@ -50,7 +50,7 @@ const listIgnoredPaths = ({ before, after }: ProjectService): string[] => [
   ...listMarked(after.Labels ?? {}, 'disposable'),
 ]
 
-/** The paths that have no mount now, but have one under Compose or after the deploy. The deepest comes first. */
+/** Lists the container paths to check: left-out mounts, and mounts that this deploy adds. Longest path first. */
 function listTargets(service: ProjectService): string[] {
   const ignored = listIgnoredPaths(service)
   return [

@@ -28,7 +28,7 @@ const taskRecord = z
     shouldRun: raw.DesiredState === 'running' || raw.DesiredState === 'ready',
     state: raw.Status?.State ?? 'new',
     error: raw.Status?.Err ?? '',
-    /** Empty until the task has a container. */
+    /** An empty string if Docker has not created the task's container yet. */
     containerId: raw.Status?.ContainerStatus?.ContainerID ?? '',
     mounts: raw.Spec?.ContainerSpec?.Mounts ?? [],
   }))

@@ -21,7 +21,7 @@ export interface DeployedProject {
   pinOf(service: string): string | undefined
 }
 
-/** Returns null for an ordinary stack. */
+/** Returns null if the files were not translated from a Compose project. */
 export function readDeployedProject(source: StackSource): DeployedProject | null {
   const record = readProjectRecord(source)
   if (record === null) return null

@@ -237,7 +237,7 @@ async function withAvailableImage(
   return (await orNull(inspectImage(engine, server.image, signal))) ? server : { ...server, image: baseImage }
 }
 
-/** A Dockerfile can set PGDATA, which the service's spec does not show. */
+/** For a built PostgreSQL, reads the data folder from the image, because its Dockerfile may have changed PGDATA. */
 async function findLayout(
   database: DatabaseStorage | null,
   { kind, image }: Omit<NewServer, 'volume'>,

@@ -32,7 +32,7 @@ export function alignTranslations({ ours, base, theirs }: Sides, composeDigest: 
   const unclear = new Map<string, readonly string[]>()
   if (base === null || deployedRecord === null || record === null) return { ours, base, unclear }
   const recordRoot = mapIn(parse(theirs, theirs.compose[0] ?? ''), PROJECT_KEY)
-  // Only the builds of the record can be edited. The rest describes one translation.
+  // Users may edit the record's `builds`. Its other fields are generated, so take them from the new translation.
   const withRecord = (source: StackSource) =>
     editComposeFiles(source, (root) => {
       const own = mapIn(root, PROJECT_KEY)

@@ -130,7 +130,7 @@ export function planVolumeFiles(
 /** A copy is named after its files, so it can be filled again on any node until a task uses it. */
 function planCopy(volume: FolderVolume): Fill {
   const { item, folder, mounts, nodeVolumes } = volume
-  // A revision has at most those files of the folder that are also configs.
+  // A stored revision has only some of the folder's files, or none. Never copy such a partial folder.
   const files = volume.isListed || findCopyDigest(item.name) === digestFiles(volume.files) ? volume.files : []
   const digest = digestFiles(inFolder(files, folder))
   const isInUse = mounts.some(
@@ -138,7 +138,7 @@ function planCopy(volume: FolderVolume): Fill {
   )
   const isStarting = mounts.some(({ service }) => service.changes && service.migration === undefined)
   const reachable = volume.nodes.filter(({ id }) => nodeVolumes.has(id))
-  // Without the digest, Docker has created an empty volume for a task.
+  // A volume without the digest label is empty, because Docker created it for a task.
   const lacking = reachable.filter(({ id }) => findDigest(volume, id) === undefined)
   const findProblem = (): Problem | undefined => {
     if (mounts.some(({ isReadOnly }) => !isReadOnly))

@@ -52,7 +52,7 @@ export function findUnusedObjects(
     // A deploy compares its files with the earlier versions, so that outdated files do not undo a rotation.
     const isRotated = versions.some((each) => versionOfLabel in each.labels)
     const isDeclared = versions.some((each) => each.labels[GENERATED_LABEL] === name)
-    // Without the highest version, its name would be given to other content, which an older revision would then get.
+    // Keep the highest version. Otherwise, a deploy would reuse its name, and a rollback would get the wrong content.
     const isHighest =
       versions.some((each) => needed.has(each.name)) &&
       !versions.some((each) => isLaterVersion(each.name, name))

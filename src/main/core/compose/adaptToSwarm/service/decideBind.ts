@@ -36,7 +36,7 @@ export function decideBind(bind: RelativeBind): BindDecision {
     return { way: canUseConfigs(bind) ? 'configs' : chooseStorage(bind), isCopy }
   }
 
-  // A read-only mount keeps its source only if this project has no files for it.
+  // A read-only mount gets the project's current files. If there are none, it keeps its volume or host folder.
   const kept = [bind, ...all]
     .filter((each) => !each.readOnly || !hasFiles(each))
     .map(findKeptMount)
@@ -78,7 +78,7 @@ function becomesConfigs(bind: RelativeBind): boolean {
   return bind.isOnlyRead && hasContent && !userFilesPattern.test(path) && !isBesideCode(bind)
 }
 
-/** A writable folder that a `COPY` reaches, but that the image gets no code from, is where the application writes. */
+/** Whether a `COPY` includes the folder. If such a folder is writable and has no code, it probably holds data. */
 const isBesideCode = ({ context, hasCodeName, inBuild }: RelativeBind): boolean =>
   hasCodeName &&
   readStages(context)?.copies.some(({ sources }) =>

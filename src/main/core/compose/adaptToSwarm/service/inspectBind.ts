@@ -127,7 +127,7 @@ function copiesCode(context: RuleContext, path: string, files: readonly string[]
   )
 }
 
-/** False only if the Dockerfile shows that the image has this path's files in another place than `target`. */
+/** Whether a `COPY` puts the files of `path` at the mount's `target`. An unknown destination counts as a match. */
 function mayCopyTo(context: RuleContext, path: string, target: string): boolean {
   if (path === '' || buildOutputPattern.test(path)) return true
   return (readStages(context)?.copies ?? []).some(({ sources, destination, isUsed }) =>

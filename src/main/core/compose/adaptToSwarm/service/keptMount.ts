@@ -40,7 +40,7 @@ export function findKeptMount(bind: RelativeBind): KeptMount | undefined {
   if (!deployed || source === null || !hasSameSource(bind, source, deployed)) return undefined
   const isPath = source.startsWith('/')
   const wasReadOnly = isMap(item) ? textIn(item, 'read_only') === 'true' : options.split(',').includes('ro')
-  // Such a volume is only a copy of the folder's files.
+  // A read-only volume that was filled from a folder holds no data to keep.
   if (wasReadOnly && deployed.folderOf(source) !== null) return undefined
 
   const id = `${context.path}.volumes.${cleanTarget}`
@@ -63,7 +63,8 @@ function hasSameSource(bind: RelativeBind, source: string, deployed: DeployedPro
   const { origin, translator, sources } = deployed.record
   if (origin === 'conversion') return source.startsWith('/')
   if (translator > 0) return sources[context.service ?? '']?.[cleanTarget] === projectPath
-  // Version 0.3 did not record the source. A restore or a migration leaves a volume with a name or options.
+  // Version 0.3 did not record which folder a mount came from, so compare the host path or the volume's label.
+  // A volume that was restored or moved to a share lacks that label, but has a name or driver options.
   if (source.startsWith('/')) return source.endsWith(`/${projectPath.replace(/^[./~]+/, '')}`)
   const folder = deployed.folderOf(source)
   return folder === null

@@ -220,7 +220,7 @@ function replaceBind(
   // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
   const isNfs = (findSavedShare(context, way)?.share.kind ?? way) === 'nfs'
   const isNamedAfterFiles = isCopy && way === 'local'
-  // Through the image, the user's local data would reach a new volume.
+  // Docker fills a new volume from the image, which may contain the user's local data. `nocopy` prevents that.
   const hasLocalData = !isCopy && context.stack.binds.get(projectPath)?.some(copiesLocalFiles)
   const flags = [
     ...(bind.readOnly || isNamedAfterFiles ? ['ro'] : []),

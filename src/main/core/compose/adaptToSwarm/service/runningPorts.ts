@@ -30,7 +30,7 @@ import {
 import { isConvertedPort, listConvertedPorts } from './convertedPorts.ts'
 import { setAssignment } from './assignments.ts'
 
-/** In a project that took over a conversion, `adaptPort` has translated the ports that are new since then. */
+/** After `up --adopt`, this handles only the ports that the conversion kept. `adaptPort` translates new ports. */
 export function keepRunningPorts(service: RuleContext): void {
   const definitions = definitionsOf(service)
   const last = definitions.at(-1) ?? service
