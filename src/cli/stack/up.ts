@@ -1,24 +1,16 @@
 // Translates the Compose project in the current folder, builds its changed images, and deploys it.
-import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { parseBuiltImage } from '../../shared/apps/localImages.ts'
-import { readProjectRecord, REGISTRY_CHOICE } from '../../shared/compose/projectRecord.ts'
+import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
-import type {
-  Adaptation,
-  ComposeProblem,
-  StackPlan,
-  StackRevision,
-  StackSource,
-} from '../../shared/model/swarm/stack.ts'
-import { YamlFile } from '../../shared/yaml/yamlFile.ts'
+import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
 import { deploy } from './deploy.ts'
 import type { Options } from './options.ts'
 import { planFiles, showPlan } from './plan.ts'
-import { readProject, type Project } from './readProject.ts'
-import { assertValid } from './readStackFiles.ts'
+import { readProject } from './readProject.ts'
 import type { Report } from './report.ts'
 import { withSession, type Session } from './session.ts'
 import type { Terminal } from './terminal.ts'
+import { translate } from './translate.ts'
 
 /** Returns the exit code. */
 export async function up(options: Options, terminal: Terminal, report: Report): Promise<number> {
@@ -89,81 +81,6 @@ async function checkOrigin(
   throw new AppError('engine.conflict', `The stack ${stack} was not deployed from a project’s folder.`, {
     hint: 'To replace its files with this project, pass --adopt, and check the plan with --dry-run first. Otherwise, pass another name with -p.',
   })
-}
-
-async function translate(
-  session: Session,
-  project: Project,
-  isNew: boolean,
-  report: Report,
-): Promise<StackSource> {
-  const { client, connectionId, options, terminal } = session
-  const chosen = options.choices.map((text) => {
-    const [, id = text, way = '', value] = /^([^=]+)=([^:]+)(?::(.*))?$/s.exec(text) ?? []
-    return [id, { way, ...(value !== undefined && { text: value }) }] as const
-  })
-  const { registry } = options
-  const choices = {
-    ...project.choices,
-    ...(registry !== undefined && { [REGISTRY_CHOICE]: { text: registry === 'none' ? '' : registry } }),
-    ...Object.fromEntries(chosen),
-  }
-  const { source, adaptations, problems } = await client.stacks.adapt(
-    { connectionId, stack: project.stack, source: project.source, choices },
-    { signal: session.startDeadline() },
-  )
-  report.choices = adaptations.filter(
-    ({ ways, effect }) => ways.length > 1 && ['asked', 'refused'].includes(effect),
-  )
-  const unknown = chosen.find(
-    ([id, { way }]) => !adaptations.some((each) => each.id === id && each.way === way),
-  )
-  const { file, problems: loaded } = loadStack(source)
-  const hasErrors = loaded.some(({ severity }) => severity === 'error')
-  if (unknown || hasErrors || (!options.quiet && (isNew || options.dryRun)))
-    terminal.err(...report.choices.map(formatChoice))
-  if (unknown)
-    throw new AppError(
-      'input.invalid',
-      `The project has no choice ${unknown[0]} with the option “${unknown[1].way}”.`,
-      {
-        hint: 'Nothing was changed.',
-      },
-    )
-  assertValid(problems, terminal)
-  assertValid(
-    loaded.map((each) => locateInProject(each, project.source, source)),
-    terminal,
-  )
-  // The variables are saved in the stack's history, so pass on only those that the files use.
-  const dotEnv = source.files.find(({ path }) => path === '.env')?.text ?? ''
-  const inDotEnv = new Set([...dotEnv.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name))
-  const used = Object.entries(source.env).filter(
-    ([name]) => file?.read.variables.has(name) || inDotEnv.has(name),
-  )
-  return { ...source, env: Object.fromEntries(used) }
-}
-
-const formatChoice = ({ id, service, title, ways, way }: Adaptation): string =>
-  [
-    service === null || title.startsWith(`${service} `) ? title : `${service}: ${title}`,
-    ...ways.flatMap((each) => (each.id === way ? [] : `  --choose ${id}=${each.id}  # ${each.label}`)),
-  ].join('\n')
-
-/** Moves a problem from its line in the translated files to the same key in the project's file. */
-function locateInProject(
-  problem: ComposeProblem,
-  project: StackSource,
-  translated: StackSource,
-): ComposeProblem {
-  const [original, changed] = [project, translated].map(({ files }) =>
-    files.find(({ path }) => path === problem.place?.file),
-  )
-  if (problem.path === '' || original === undefined || original.text === changed?.text) return problem
-  const yaml = new YamlFile(original.path, original.text)
-  const keys = problem.path.split(/[.[\]]+/).filter((key) => key !== '')
-  const places = keys.map((_, index) => yaml.locate(yaml.document.getIn(keys.slice(0, index + 1), true)))
-  return { ...problem, place: places.findLast((place) => place !== null) ?? null }
 }
 
 /** `--timeout` does not apply, because a build has its own limit. */

@@ -1,0 +1,85 @@
+// Translates a project for Swarm with the command's choices, and reports its problems.
+import { loadStack } from '../../main/core/compose/loadStack.ts'
+import { REGISTRY_CHOICE } from '../../shared/compose/projectRecord.ts'
+import { AppError } from '../../shared/errors.ts'
+import type { Adaptation, ComposeProblem, StackSource } from '../../shared/model/swarm/stack.ts'
+import { YamlFile } from '../../shared/yaml/yamlFile.ts'
+import type { Project } from './readProject.ts'
+import { assertValid } from './readStackFiles.ts'
+import type { Report } from './report.ts'
+import type { Session } from './session.ts'
+
+export async function translate(
+  session: Session,
+  project: Project,
+  isNew: boolean,
+  report: Report,
+): Promise<StackSource> {
+  const { client, connectionId, options, terminal } = session
+  const chosen = options.choices.map((text) => {
+    const [, id = text, way = '', value] = /^([^=]+)=([^:]+)(?::(.*))?$/s.exec(text) ?? []
+    return [id, { way, ...(value !== undefined && { text: value }) }] as const
+  })
+  const { registry } = options
+  const choices = {
+    ...project.choices,
+    ...(registry !== undefined && { [REGISTRY_CHOICE]: { text: registry === 'none' ? '' : registry } }),
+    ...Object.fromEntries(chosen),
+  }
+  const { source, adaptations, problems } = await client.stacks.adapt(
+    { connectionId, stack: project.stack, source: project.source, choices },
+    { signal: session.startDeadline() },
+  )
+  report.choices = adaptations.filter(
+    ({ ways, effect }) => ways.length > 1 && ['asked', 'refused'].includes(effect),
+  )
+  const unknown = chosen.find(
+    ([id, { way }]) => !adaptations.some((each) => each.id === id && each.way === way),
+  )
+  const { file, problems: loaded } = loadStack(source)
+  const hasErrors = loaded.some(({ severity }) => severity === 'error')
+  if (unknown || hasErrors || (!options.quiet && (isNew || options.dryRun)))
+    terminal.err(...report.choices.map(formatChoice))
+  if (unknown)
+    throw new AppError(
+      'input.invalid',
+      `The project has no choice ${unknown[0]} with the option “${unknown[1].way}”.`,
+      {
+        hint: 'Nothing was changed.',
+      },
+    )
+  assertValid(problems, terminal)
+  assertValid(
+    loaded.map((each) => locateInProject(each, project.source, source)),
+    terminal,
+  )
+  // The variables are saved in the stack's history, so pass on only those that the files use.
+  const dotEnv = source.files.find(({ path }) => path === '.env')?.text ?? ''
+  const inDotEnv = new Set([...dotEnv.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name))
+  const used = Object.entries(source.env).filter(
+    ([name]) => file?.read.variables.has(name) || inDotEnv.has(name),
+  )
+  return { ...source, env: Object.fromEntries(used) }
+}
+
+const formatChoice = ({ id, service, title, ways, way }: Adaptation): string =>
+  [
+    service === null || title.startsWith(`${service} `) ? title : `${service}: ${title}`,
+    ...ways.flatMap((each) => (each.id === way ? [] : `  --choose ${id}=${each.id}  # ${each.label}`)),
+  ].join('\n')
+
+/** Moves a problem from its line in the translated files to the same key in the project's file. */
+function locateInProject(
+  problem: ComposeProblem,
+  project: StackSource,
+  translated: StackSource,
+): ComposeProblem {
+  const [original, changed] = [project, translated].map(({ files }) =>
+    files.find(({ path }) => path === problem.place?.file),
+  )
+  if (problem.path === '' || original === undefined || original.text === changed?.text) return problem
+  const yaml = new YamlFile(original.path, original.text)
+  const keys = problem.path.split(/[.[\]]+/).filter((key) => key !== '')
+  const places = keys.map((_, index) => yaml.locate(yaml.document.getIn(keys.slice(0, index + 1), true)))
+  return { ...problem, place: places.findLast((place) => place !== null) ?? null }
+}
