@@ -7,7 +7,7 @@ import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { parseLiveService } from '../plan/readLiveSwarm.ts'
-import { planServices } from '../plan/planServices.ts'
+import { collectDigests, planServices } from '../plan/planServices.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import type { Outcome } from '../revisions/revisionTable.ts'
 import { checkUnattendedPlan } from './autoDeployChecks.ts'
@@ -70,7 +70,7 @@ function plan(
     hasCredentials: () => null,
     isUnattended,
   })
-  return { ...planned, state }
+  return { desired: planned, items: planned.map(({ item }) => item), digests: collectDigests(planned), state }
 }
 
 it.each([

@@ -52,7 +52,7 @@ it('does not send credentials for the file’s image if the deploy keeps a manua
   const none = { networks: [], secrets: [], configs: [] }
   const external = { externalNetworks: [], externalSecrets: [], externalConfigs: [] }
   const services = [{ key: 'web', name: 'shop_web', spec: spec('registry.corp/web:1') }]
-  const { desired } = planServices({
+  const desired = planServices({
     requests: { ...none, ...external, services },
     live: { ...none, services: [live] },
     imageLookups: new Map(),
@@ -79,7 +79,7 @@ it.each([
     ],
     tasks: [sampleTask({ serviceId: 's1', storage: { sources: ['data'], constraints } })],
   })
-  const { desired } = planServices({
+  const desired = planServices({
     requests: {
       ...none,
       ...external,

@@ -1,8 +1,11 @@
-// Checks a deploy plan for problems with names, service modes and drift. The
+// Checks a deploy plan for problems with names, service modes, secrets, configs and drift. The
 // preflight has the checks that also apply outside a stack.
 import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
 import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
+import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import type { ComparedService } from './planServices.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { type NamedService, findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
 import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
@@ -146,12 +149,12 @@ export function findSharedNames(
 
 /** Restarting such a service to be safe would restart it on every deploy. */
 export function findUncheckedBuilds(
-  { desired, items }: { readonly desired: readonly DesiredService[]; readonly items: readonly PlanItem[] },
+  services: readonly ComparedService[],
   builds: LocalBuilds,
 ): PlanFinding[] {
-  return desired
+  return services
     .filter(({ live, lookup }) => builds.get(live?.id ?? '') === 'unknown' && lookup?.failure !== undefined)
-    .filter(({ name }) => !items.some((item) => item.name === name && item.restarts))
+    .filter(({ item }) => !item.restarts)
     .map(({ name, image }) =>
       createFinding(
         'warning',
@@ -191,6 +194,61 @@ export const findKeptCredentials = (desired: readonly DesiredService[]): PlanFin
         'The next deploy that restarts the service will send them.',
       ),
     )
+
+/** Warns if the deploy would switch a service from a rotated secret or config back to an older version. */
+export function findOlderObjects(
+  items: readonly PlanItem[],
+  live: Pick<LiveSwarm, 'secrets' | 'configs'>,
+  stack: string,
+): PlanFinding[] {
+  return items.flatMap(({ name: service, fields }) => {
+    const uses = fields.flatMap(({ name, now, after }) => {
+      const [, kind, object] = /^(secret|config)s\.(.+)$/.exec(name) ?? []
+      return kind === undefined || object === undefined ? [] : [{ kind, object, now, after }]
+    })
+    const dropped = uses.filter(({ after }) => after === null)
+    return uses
+      .filter(({ now }) => now === null)
+      .flatMap(({ kind, object }): PlanFinding[] => {
+        const { base, version } = versionOf(object)
+        const newer = dropped.find((each) => {
+          const previous = versionOf(each.object)
+          return each.kind === kind && previous.base === base && previous.version > version
+        })
+        if (newer === undefined) return []
+        // Do not suggest `external: true` for an object that the stack created. That setting would be
+        // misleading, because the object would still be removed with the stack.
+        const belongsToStack = (kind === 'secret' ? live.secrets : live.configs).some(
+          (each) => each.name === newer.object && each.stack === stack,
+        )
+        const message = `${service} will switch back to an older ${kind}: ${object} instead of ${newer.object}.`
+        const hint = `To keep ${newer.object}, set ${belongsToStack ? '' : '“external: true” and '}“name: ${newer.object}” for this ${kind} in the file.`
+        return [createFinding('warning', 'plan.olderObject', service, message, hint)]
+      })
+  })
+}
+
+export function findMissingExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
+  // Like the Docker CLI, ignore objects that are declared but not used by any service.
+  const used = requests.services.map(({ spec }) => usedObjects(spec))
+  return (['secret', 'config'] as const).flatMap((kind) => {
+    const needed = new Set(used.flatMap((each) => each[`${kind}s`]))
+    const declared = kind === 'secret' ? requests.externalSecrets : requests.externalConfigs
+    const names = declared.filter((name) => needed.has(name))
+    const existing = new Set((kind === 'secret' ? live.secrets : live.configs).map(({ name }) => name))
+    return names
+      .filter((name) => !existing.has(name))
+      .map((name) =>
+        createFinding(
+          'error',
+          `plan.${kind}Missing`,
+          name,
+          `The external ${kind} ${name} does not exist.`,
+          `Create the ${kind} first.`,
+        ),
+      )
+  })
+}
 
 export function findDrift({ services }: LiveRevisions): PlanFinding[] {
   return [...services].flatMap(([name, { deployedBy, drift }]) =>

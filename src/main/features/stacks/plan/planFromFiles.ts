@@ -7,7 +7,6 @@ import type {
   StackPlan,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
-import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import { findDeclaration } from '../fileSync/findDeclaration.ts'
 import { createFindingLocator } from './locateFinding.ts'
@@ -59,7 +58,8 @@ export async function planSource(
   const { file } = edited === versioned.source ? unpinned : await load(edited)
 
   const { source, fileFingerprints } = removeSecretValues(planning, edited, file, versioned.requested)
-  const planned = await compareWithSwarm(planning, {
+  const options: PlanOptions = {
+    ...request,
     source,
     files: edited.files,
     listings: edited.listings,
@@ -80,7 +80,9 @@ export async function planSource(
         ...named.builds.flatMap(({ crlfScripts }) => crlfScripts),
       ]),
     ],
-  })
+  }
+  const compared = await createDeployPlan(planning, options, signal)
+  const planned = await checkReplacement({ ...compared, replacement: request.replacement }, signal)
 
   const plan = toReviewablePlan(planning, planned, { file, source: versioned.source, check: unpinned.check })
   const result: PendingPlan = {
@@ -93,35 +95,6 @@ export async function planSource(
   }
   context.stacks.plans.add(result)
   return result
-}
-
-async function compareWithSwarm(
-  planning: Planning,
-  options: Pick<
-    PlanOptions,
-    'source' | 'files' | 'listings' | 'file' | 'builds' | 'isSameSecret' | 'findings'
-  >,
-): Promise<PendingPlan> {
-  const { state, stacks, request, signal } = planning
-  const { connectionId, stack, replacement } = request
-  const secretsWithoutValue = new Set(
-    Object.entries(options.file.secrets).flatMap(([key, secret]) =>
-      secret.file !== undefined && secret.data === undefined ? [engineName(stack, key, secret)] : [],
-    ),
-  )
-  const planned = await createDeployPlan(
-    {
-      ...planning,
-      uses: () => stacks.images.list(state.info?.swarmId ?? ''),
-      scaledByLoad: stacks.scaledByLoad(connectionId),
-      lastLocation: (serviceId) => stacks.lastLocation(connectionId, serviceId),
-      nodeHost: (nodeId, each) => stacks.nodeHost(connectionId, nodeId, each),
-      nodes: planning.inspect,
-    },
-    { ...request, ...options, hasSecretValue: (name) => !secretsWithoutValue.has(name) },
-    signal,
-  )
-  return checkReplacement({ ...planned, replacement }, signal)
 }
 
 /** Masks secrets, and points each finding at its line in `source`. */

@@ -2,10 +2,15 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { findMissingExternals, findOlderObjects } from './createDeployPlan.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
-import { findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
+import {
+  findModeChanges,
+  findLongNames,
+  findSharedNames,
+  findMissingExternals,
+  findOlderObjects,
+} from './planChecks.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
 import {
   getAssignedPorts,

@@ -32,6 +32,8 @@ import type { LookedUpImage } from './lookUpImages.ts'
 import { withSameBuild } from '../build/sameBuild.ts'
 import { getRedeployEffect } from './redeployImpact.ts'
 
+export type ComparedService = DesiredService & PlannedService
+
 interface PlanServicesInput {
   readonly requests: StackRequests
   readonly live: LiveSwarm
@@ -58,11 +60,7 @@ export function planServices({
   isUnattended = false,
   imagesToRenew = new Set(),
   builds = new Map(),
-}: PlanServicesInput): {
-  readonly items: PlanItem[]
-  readonly desired: DesiredService[]
-  readonly digests: FieldDigests
-} {
+}: PlanServicesInput): ComparedService[] {
   const liveTasks = Map.groupBy(
     [...state.tasks.values()].filter(
       ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
@@ -74,7 +72,7 @@ export function planServices({
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const ids = { secrets: idsOf(live.secrets), configs: idsOf(live.configs) }
   const nodes = [...state.nodes.values()]
-  const planned = requests.services.map(({ key, name, spec: requested }) => {
+  return requests.services.map(({ key, name, spec: requested }) => {
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
     const resolveImage = resolveModeFor(name)
@@ -131,13 +129,14 @@ export function planServices({
     const defersCredentials =
       hasOutdatedPlacement(current, liveTasks.get(current?.id ?? '') ?? []) && !plan(false).item.restarts
     const change = plan(renewsCredentials && !defersCredentials)
-    const { changes } = change
-    const desired = {
+    const rebuild = isRebuilt && { isRebuilt, note: `${image} has a new build. ${change.item.note}` }
+    return {
+      ...change,
+      item: { ...change.item, ...rebuild },
       key,
       name,
       spec,
       live: existing,
-      changes,
       image,
       // Check the image in `spec`, not the one in the stack file. Without a registry lookup, `spec` may keep
       // an image that a user set manually.
@@ -147,15 +146,11 @@ export function planServices({
       reusesImage,
       canKeepImage: hasSameTag && imageLookup?.failure !== undefined && !image.includes('@'),
     }
-    const rebuild = isRebuilt && { isRebuilt, note: `${image} has a new build. ${change.item.note}` }
-    return { change: { ...change, item: { ...change.item, ...rebuild } }, desired }
   })
-  return {
-    items: planned.map(({ change }) => change.item),
-    desired: planned.map(({ desired }) => desired),
-    digests: Object.fromEntries(planned.map(({ change, desired }) => [desired.name, change.digests])),
-  }
 }
+
+export const collectDigests = (services: readonly ComparedService[]): FieldDigests =>
+  Object.fromEntries(services.map(({ name, digests }) => [name, digests]))
 
 /** The Docker CLI drops the platforms of a kept image. Together with new credentials, that restarts the tasks. */
 function withPlatformsOf(current: ServiceSpec, spec: ServiceSpec): ServiceSpec {

@@ -96,6 +96,7 @@ export async function startPlanning(
     /** The files as they were requested, with the values of their secrets. */
     file,
     live,
+    /** Newest first. */
     history,
     newest: allRevisions[0]?.revision,
     fingerprints: collectFingerprints(history, stacks.marks),
@@ -104,6 +105,11 @@ export async function startPlanning(
       kept: [...document.secretFiles],
       env: { ...stacks.variables.getKnown(revision.id) },
     })),
+    /** Returns the image history of the swarm's services. */
+    uses: () => stacks.images.list(state.info?.swarmId ?? ''),
+    scaledByLoad: stacks.scaledByLoad(connectionId),
+    lastLocation: (serviceId: string) => stacks.lastLocation(connectionId, serviceId),
+    nodeHost: (nodeId: string, each: AbortSignal) => stacks.nodeHost(connectionId, nodeId, each),
     imageCache: new Map<string, LookedUpImage>(),
     inspect: (query: NodeQuery) => stacks.nodes(connectionId, stack, { ...query, replacedProject }, signal),
   }

@@ -1,15 +1,19 @@
 // Works out what each service's step in a deploy waits for: its dependencies, and the owners of its new ports.
 import { findCycle } from '../../../../shared/compose/startOrder.ts'
 import type { Gate, Step } from '../../../core/actions/steps.ts'
+import { findReplacedServers } from '../../preflight/index.ts'
 import { findPortOwners, groupInPortOrder } from '../deploy/movePublishedPort.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
-import type { LiveService } from '../plan/readLiveSwarm.ts'
+import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
 import { readStartOrder, toGates } from './readStartOrder.ts'
 
-/** @param removed the services that the deploy removes to take over their ports */
-export function orderSteps(services: readonly DesiredService[], removed: readonly LiveService[]) {
+export function orderSteps({ services, ...pending }: PendingPlan) {
   const order = readStartOrder(services.map(({ spec }) => spec))
   const changed = services.filter(({ changes }) => changes)
+  const replacedServers = findReplacedServers(pending.removed, changed)
+  const { removedFirst = [], pruned = [] } = Object.groupBy(
+    pending.removed.filter((each) => !replacedServers.includes(each)),
+    ({ name }) => (pending.removedFirst.has(name) ? 'removedFirst' : 'pruned'),
+  )
   const dependencies = services.filter(
     ({ name, changes, migration }) =>
       migration !== 'skipped' &&
@@ -19,7 +23,10 @@ export function orderSteps(services: readonly DesiredService[], removed: readonl
   )
   const awaited = new Set(dependencies.map(({ name }) => name))
   const gates = new Map(services.map(({ name }) => [name, toGates(order, name, awaited)]))
-  const portOwners = findPortOwners([...changed, ...removed.map((live) => ({ ...live, live, spec: {} }))])
+  const portOwners = findPortOwners([
+    ...changed,
+    ...removedFirst.map((live) => ({ ...live, live, spec: {} })),
+  ])
   const getWaits = (name: string): string[] => [
     ...(portOwners.get(name) ?? []),
     ...(gates.get(name) ?? []).map(({ id }) => id),
@@ -38,6 +45,9 @@ export function orderSteps(services: readonly DesiredService[], removed: readonl
   return {
     portOwners,
     awaited,
+    replacedServers,
+    removedFirst,
+    pruned,
     /** In the order in which the steps are listed. */
     changed: groupInPortOrder(changed)
       .flat()

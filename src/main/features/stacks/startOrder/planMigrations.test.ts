@@ -104,8 +104,8 @@ async function plan({
     ...(options.isRollback && { rollbackTarget: revisionFixture(1) }),
   }
   const deps = { engine: fake.engine, live, history }
-  const { desired } = await planMigrations(planned, request, deps, new AbortController().signal)
-  return { planned: planned.desired[0], migration: desired[0] }
+  const { services: desired } = await planMigrations(planned, request, deps, new AbortController().signal)
+  return { planned: planned[0], migration: desired[0] }
 }
 
 it.each([

@@ -1,7 +1,7 @@
 // Decides which migrations a deploy runs. Docker runs one whenever its task template changes, so a migration that
 // must not run keeps its current spec.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
@@ -14,8 +14,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
 import { newestPerSlot } from '../../../core/state/taskOrder.ts'
 import type { PlanOptions } from '../plan/createDeployPlan.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
-import { planService, type planServices } from '../plan/planServices.ts'
+import { planService, type ComparedService } from '../plan/planServices.ts'
 import { networkNames, type LiveService, type LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { findMigrations } from './readStartOrder.ts'
@@ -33,56 +32,60 @@ interface MigrationDeps {
 }
 
 export async function planMigrations(
-  planned: ReturnType<typeof planServices>,
+  compared: readonly ComparedService[],
   { rollbackTarget, ...project }: Pick<PlanOptions, 'rollbackTarget' | 'source' | 'listings'>,
   deps: MigrationDeps,
   signal: AbortSignal,
-): Promise<ReturnType<typeof planServices> & { readonly findings: PlanFinding[] }> {
+): Promise<{ readonly services: ComparedService[]; readonly findings: PlanFinding[] }> {
   const isRollback = rollbackTarget !== undefined
-  const findings: PlanFinding[] = []
   const migrations = new Set([
-    ...findMigrations(planned.desired.map(({ spec }) => spec)),
+    ...findMigrations(compared.map(({ spec }) => spec)),
     // The files of an old revision may not have a start order yet.
-    ...findMigrations(
-      planned.desired.flatMap(({ live }) => (isRollback && live !== null ? [live.spec] : [])),
-    ),
+    ...findMigrations(compared.flatMap(({ live }) => (isRollback && live !== null ? [live.spec] : []))),
   ])
-  const [items, desired, digests] = [[...planned.items], [...planned.desired], { ...planned.digests }]
-  const context = { networks: networkNames(deps.live.networks), tasks: new Map(), nodes: 0 }
-  for (const [index, service] of planned.desired.entries()) {
-    const { name, spec, live } = service
-    const item = items[index]
-    if (item === undefined || !migrations.has(name) || spec.Mode?.Replicated?.Replicas === 0) continue
+  const findings: PlanFinding[] = []
+  const plan = async (service: ComparedService): Promise<ComparedService> => {
+    const { name, spec, live, item } = service
+    if (!migrations.has(name) || spec.Mode?.Replicated?.Replicas === 0) return service
     const lastRun = live === null ? 'failed' : await readLastRun(live, deps, signal)
-    if (!isRollback && (lastRun === 'failed' || item.fields.length > 0 || mountsProject(spec, project))) {
-      items[index] = toRunItem(item, spec.Mode?.Replicated?.Replicas ?? 1, lastRun)
-      desired[index] = withNewRun(service)
-      continue
-    }
+    if (!isRollback && (lastRun === 'failed' || item.fields.length > 0 || mountsProject(spec, project)))
+      return withNewRun(service, lastRun)
     if (isRollback && (lastRun !== 'complete' || item.fields.length > 0))
       findings.push(...checkRollback(name, rollbackTarget))
-    // In a rollback, 0 replicas end the alert of a failed migration, and the next deploy runs it again.
-    const isKept = live !== null && lastRun !== 'failed'
-    const idleSpec = isKept ? toStartedSpec(live.spec) : withPath(spec, REPLICAS, 0)
-    const idle = planService(name, idleSpec, live, undefined, context, false, false)
-    const note = isRollback ? 'A rollback does not run migrations' : ''
-    items[index] = { ...idle.item, restarts: false, tasks: 0, note }
-    digests[name] = idle.digests
-    desired[index] = {
-      ...service,
-      ...(isKept && {
-        image: live.labels[STACK_IMAGE_LABEL] ?? service.image,
-        lookup: null,
-        reusesImage: false,
-        defersCredentials: false,
-        keepsLogin: true,
-      }),
-      spec: idleSpec,
-      changes: idle.changes,
-      migration: isRollback || lastRun === 'complete' ? 'skipped' : 'running',
-    }
+    return withoutRun(service, lastRun, isRollback, deps.live)
   }
-  return { items, desired, digests, findings }
+  const services: ComparedService[] = []
+  for (const service of compared) services.push(await plan(service))
+  return { services, findings }
+}
+
+function withoutRun(
+  service: ComparedService,
+  lastRun: LastRun,
+  isRollback: boolean,
+  swarm: LiveSwarm,
+): ComparedService {
+  const { name, live } = service
+  // In a rollback, 0 replicas end the alert of a failed migration, and the next deploy runs it again.
+  const isKept = live !== null && lastRun !== 'failed'
+  const spec = isKept ? toStartedSpec(live.spec) : withPath(service.spec, REPLICAS, 0)
+  const context = { networks: networkNames(swarm.networks), tasks: new Map(), nodes: 0 }
+  const idle = planService(name, spec, live, undefined, context, false, false)
+  const note = isRollback ? 'A rollback does not run migrations' : ''
+  return {
+    ...service,
+    ...idle,
+    ...(isKept && {
+      image: live.labels[STACK_IMAGE_LABEL] ?? service.image,
+      lookup: null,
+      reusesImage: false,
+      defersCredentials: false,
+      keepsLogin: true,
+    }),
+    spec,
+    item: { ...idle.item, restarts: false, tasks: 0, note },
+    migration: isRollback || lastRun === 'complete' ? 'skipped' : 'running',
+  }
 }
 
 const checkRollback = (name: string, { revision }: StoredRevision): PlanFinding[] =>
@@ -140,19 +143,19 @@ const RERUN_REASONS: Record<LastRun, string> = {
   complete: ', because its mounted files may have changed',
 }
 
-function toRunItem(item: PlanItem, tasks: number, lastRun: LastRun): PlanItem {
-  if (item.verb === 'create') return { ...item, note: 'The migration will run' }
-  const note = `The migration will run again${item.fields.length > 0 && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
-  return { ...item, verb: 'update', restarts: true, tasks, note }
-}
-
 /**
  * Gives the run a task template that no earlier task has. Otherwise, Docker could skip the run, or list an earlier
  * task and its exit code as current. Unlike the counter, the version also increases in `docker service rollback`.
  */
-function withNewRun(service: DesiredService): DesiredService {
-  const { spec, live } = service
-  if (live === null) return service
+function withNewRun(service: ComparedService, lastRun: LastRun): ComparedService {
+  const { spec, live, item } = service
+  if (live === null) return { ...service, item: { ...item, note: 'The migration will run' } }
+  const note = `The migration will run again${item.fields.length > 0 && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
   const counter = Math.max((live.spec.TaskTemplate?.ForceUpdate ?? 0) + 1, live.version)
-  return { ...service, changes: true, spec: withPath(spec, FORCE_UPDATE, counter) }
+  return {
+    ...service,
+    changes: true,
+    spec: withPath(spec, FORCE_UPDATE, counter),
+    item: { ...item, verb: 'update', restarts: true, tasks: spec.Mode?.Replicated?.Replicas ?? 1, note },
+  }
 }

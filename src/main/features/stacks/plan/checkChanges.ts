@@ -1,0 +1,142 @@
+// The third phase of a plan: runs the preflight and the stack's own checks on the changes, and lists all findings.
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { CONTAINER_FILES_CODE, listRisks, runPreflight, toPlanFindings } from '../../preflight/index.ts'
+import { getAssignedPorts, planHostFolders, publishedPorts } from '../../services/index.ts'
+import { findPortCycles } from '../deploy/movePublishedPort.ts'
+import { findOrderProblems } from '../startOrder/findOrderProblems.ts'
+import type { StackChanges } from './compareStack.ts'
+import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
+import { findNetworkConflicts } from './findNetworkConflicts.ts'
+import { findPortsInUse } from './findPortsInUse.ts'
+import { findRetriedServices } from './findRetriedServices.ts'
+import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
+import { listProjectServices } from './listProjectServices.ts'
+import { lookUpImages } from './lookUpImages.ts'
+import type { ObservedSwarm } from './observeSwarm.ts'
+import * as checks from './planChecks.ts'
+import { toAddressPool } from './planNetworks.ts'
+import { proposeDeploy } from './planServices.ts'
+
+export async function checkChanges(
+  changes: StackChanges,
+  observed: ObservedSwarm,
+  deps: PlanDeps,
+  options: PlanOptions,
+  signal: AbortSignal,
+) {
+  const { services, removed } = changes
+  const context = { ...deps, state: observed.state, signal }
+  const proposal = proposeDeploy(
+    services,
+    services.map(({ item }) => item),
+    removed,
+  )
+  const projectServices = listProjectServices(changes, proposal, options, observed.liveRevisions)
+  const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {
+    ...context,
+    // A relative path names a folder on this computer. An empty folder on the node would hide that mistake.
+    mayCreate:
+      options.createFolders === true && !options.findings.some(({ code }) => code === 'compose.relativeBind'),
+    retried: findRetriedServices(deps.history),
+  })
+  const remaining = observed.live.services.filter(
+    ({ name }) => ![...services, ...removed].some((each) => each.name === name),
+  )
+  const checked = { ...proposal, projectServices }
+  const preflight = await runPreflight(checked, {
+    ...context,
+    // The deploy applies the stricter checks for rules.
+    isUnattended: false,
+    isPreview: options.isUnattended !== true,
+    readVolumes: async () => observed.inspection.volumes,
+    lookUpImage: async (image) =>
+      (await lookUpImages(deps.engine, [image], deps.logins, signal, deps.imageCache)).get(image) ?? null,
+    replacedProject: options.replacedProject,
+    newNetworks: changes.networks.desired.map(toAddressPool),
+    otherPorts: [
+      ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+      ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
+      ...services.flatMap(({ name, spec, live }) => getAssignedPorts(name, spec, live?.endpointPorts)),
+    ],
+  })
+  return {
+    ...listRisks(preflight.problems),
+    folders,
+    projectServices: projectServices.map((each) => ({
+      ...each,
+      hadFilesAtRisk: preflight.problems.some(
+        ({ code, item, harm }) => code === CONTAINER_FILES_CODE && item === each.name && harm,
+      ),
+    })),
+    findings: [
+      ...listFindings(changes, observed, preflight, options),
+      ...options.findings,
+      ...folderFindings,
+      ...checks.findOrphanedServices(
+        changes.keptOrphans.map(({ name }) => name),
+        options.prune,
+      ),
+    ],
+  }
+}
+
+/** The plan shows the findings of one severity in this order. */
+function listFindings(
+  { services, localBuilds, findings }: StackChanges,
+  { requests, live, stackServices, liveRevisions, state, nodes, inspection, ...observed }: ObservedSwarm,
+  { problems, existingProblems }: Awaited<ReturnType<typeof runPreflight>>,
+  { stack, replacedProject }: PlanOptions,
+): PlanFinding[] {
+  const items = services.map(({ item }) => item)
+  const unchanged = new Set(items.flatMap(({ name, verb }) => (verb === 'leave' ? name : [])))
+  // Only for checks whose result cannot be caused by a change to another service.
+  const markUnrelated = (each: PlanFinding): PlanFinding =>
+    (each.kind ?? 'service') === 'service' && unchanged.has(each.item ?? '')
+      ? { ...each, isUnrelated: true }
+      : each
+  return [
+    ...findNetworkConflicts(requests, {
+      stack,
+      live: live.networks,
+      localNetworks: inspection.localNetworks,
+      managerId: state.info?.nodeId,
+      nodes,
+      replacedProject,
+    }),
+    ...checks.findMissingExternals(requests, live),
+    ...checks.findLongNames(requests),
+    ...checks.findNameConflicts(services, stack),
+    ...checks.findModeChanges(services),
+    ...observed.built.findings,
+    ...findings.objects,
+    ...toPlanFindings(problems),
+    ...toPlanFindings(existingProblems).map(markUnrelated),
+    ...findPortCycles(services),
+    ...findOrderProblems(services),
+    ...findings.migrations,
+    ...findVirtualIpProblems(services, stack, state),
+    ...findPortsInUse({
+      desired: services,
+      stackServices: new Set(stackServices.map(({ name }) => name)),
+      nodes,
+      holders: inspection.holders,
+    }),
+    ...checks.findSharedNames(services, stack, live),
+    ...checks.findUncheckedBuilds(services, localBuilds),
+    ...checks.findKeptCredentials(services),
+    ...checks.findKeptImages(services),
+    ...observed.findings.passwords,
+    ...checks.findCronjobLabels(services, state).map(markUnrelated),
+    ...findings.volumes
+      .map(markUnrelated)
+      .filter(({ relocate }) => !relocate || !problems.some((each) => each.relocate?.name === relocate.name)),
+    ...findings.movedTags,
+    ...findings.volumeFiles,
+    ...checks.findOlderObjects(items, live, stack),
+    // If the files already have the manual changes, the deploy reverts nothing.
+    ...checks
+      .findDrift(liveRevisions)
+      .filter(({ item }) => !services.some(({ name, changes }) => name === item && !changes)),
+    ...observed.findings.scaled,
+  ]
+}

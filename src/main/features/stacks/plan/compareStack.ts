@@ -1,0 +1,103 @@
+// The second phase of a plan: compares the requests with the observed swarm, and decides what the deploy changes.
+import { findUnusedRelay } from '../../../../shared/network/portRelay.ts'
+import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { compareLocalBuilds } from '../../services/index.ts'
+import { findComposeKey } from '../fileSync/findDeclaration.ts'
+import { findMovedTags } from '../revisions/revisionImages.ts'
+import { getDeployedDigests } from '../revisions/runningRevisions.ts'
+import { planMigrations } from '../startOrder/planMigrations.ts'
+import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
+import type { ObservedSwarm } from './observeSwarm.ts'
+import { planNetworks } from './planNetworks.ts'
+import { planObjects } from './planSecretsAndConfigs.ts'
+import { collectDigests, planOrphanedService, planServices } from './planServices.ts'
+import { planVolumeFiles } from './planVolumeFiles.ts'
+import { planVolumes } from './planVolumes.ts'
+
+export type StackChanges = Awaited<ReturnType<typeof compareStack>>
+
+export async function compareStack(
+  observed: ObservedSwarm,
+  deps: PlanDeps,
+  options: PlanOptions,
+  signal: AbortSignal,
+) {
+  const { requests, live, stackServices, state, nodes, inspection } = observed
+  const { stack, file, files, listings, rollbackTarget } = options
+  const networks = planNetworks(requests.networks, live.networks, stack, { nodes })
+  const lookups = {
+    isSame: options.isSameSecret,
+    keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
+  }
+  const secrets = planObjects('secret', requests.secrets, live, {
+    ...lookups,
+    // In a rollback, the files have no values, because revisions do not store them.
+    hasValue: (name) =>
+      !Object.entries(file.secrets).some(
+        ([key, secret]) =>
+          engineName(stack, key, secret) === name && secret.file !== undefined && secret.data === undefined,
+      ),
+  })
+  const configs = planObjects('config', requests.configs, live, { ...lookups, hasValue: () => true })
+
+  const input = {
+    ...observed,
+    deployed: getDeployedDigests(observed.liveRevisions),
+    hasCredentials: options.isSameSecret,
+    isUnattended: options.isUnattended,
+  }
+  const draft = planServices(input)
+  // Only the draft tells which local images to look for. A rollback must not restart a service for a newer build.
+  const imageChanges = (rollbackTarget === undefined ? draft : []).flatMap(({ live: existing, spec }) =>
+    existing === null ? [] : { id: existing.id, current: imageOf(existing.spec), requested: imageOf(spec) },
+  )
+  const localBuilds = await compareLocalBuilds(imageChanges, deps, signal)
+  const compared = localBuilds.size === 0 ? draft : planServices({ ...input, builds: localBuilds })
+  const migrations = await planMigrations(compared, options, deps, signal)
+  const services = migrations.services.map((each) =>
+    rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
+  )
+
+  const orphans = stackServices.filter((each) => !services.some(({ name }) => name === each.name))
+  const removed = options.prune ? orphans : findUnusedRelay(stack, orphans)
+  const keptOrphans = orphans.filter((each) => !removed.includes(each))
+  const volumes = planVolumes({
+    stack,
+    findings: options.findings,
+    desired: services,
+    orphans: keptOrphans,
+    live: stackServices,
+    nodeVolumes: inspection.volumes,
+    hostPaths: inspection.hostPaths,
+    standaloneVolumes: inspection.standaloneVolumes,
+    allServices: live.services,
+    nodes,
+  })
+  const source = { ...options.source, files, listings }
+  const volumeFiles = planVolumeFiles(volumes.items, services, source, nodes, inspection.volumes)
+  const items = [
+    ...[networks, secrets, configs, volumeFiles].flatMap((each) => each.items),
+    ...services.map(({ item }) => item),
+    ...orphans.map((each) => planOrphanedService(each, removed.includes(each), state)),
+  ]
+  return {
+    items,
+    networks,
+    objects: [...secrets.desired, ...configs.desired],
+    fills: volumeFiles.fills,
+    services,
+    localBuilds,
+    removed,
+    keptOrphans,
+    findings: {
+      objects: [...networks.findings, ...secrets.findings, ...configs.findings],
+      migrations: migrations.findings,
+      volumes: volumes.findings,
+      volumeFiles: volumeFiles.findings,
+      movedTags: rollbackTarget
+        ? findMovedTags(rollbackTarget, requests.services, collectDigests(compared))
+        : [],
+    },
+  }
+}

@@ -1,0 +1,123 @@
+// The first phase of a plan: turns the file into Docker requests, and reads what they refer to in the swarm, on its
+// nodes and in the registries.
+import { z } from 'zod'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { shouldResolveImage, imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { listTasks } from '../../../core/docker/api/services.ts'
+import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { publishedPorts } from '../../services/index.ts'
+import { planBuiltImages } from '../build/planBuiltImages.ts'
+import { findRevisionImages, withImages } from '../revisions/revisionImages.ts'
+import { findLiveRevisions } from '../revisions/runningRevisions.ts'
+import { withCurrentReplicas } from './autoscaledReplicas.ts'
+import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
+import { findDesiredVolumes } from './desiredVolumes.ts'
+import { checkSharePasswords } from './findMountProblems.ts'
+import { listNetworkNames } from './findNetworkConflicts.ts'
+import { lookUpImages } from './lookUpImages.ts'
+import { toDockerService } from './planServices.ts'
+import { listUnpinnedPaths } from './planVolumes.ts'
+import type { LiveSwarm } from './readLiveSwarm.ts'
+
+export type ObservedSwarm = Awaited<ReturnType<typeof observeSwarm>>
+
+export async function observeSwarm(deps: PlanDeps, options: PlanOptions, signal: AbortSignal) {
+  const { engine, logins } = deps
+  const { stack, rollbackTarget } = options
+  const resolveImage = options.keepImages === true ? 'changed' : options.resolveImage
+  const requestsFromFile = stackRequests(options.file, stack, engine.apiVersion)
+  const live = await withStartingTasks(deps, stack, signal)
+  const pinnedImages =
+    rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
+  const scaled = withCurrentReplicas(
+    withImages(requestsFromFile, pinnedImages),
+    live.services,
+    deps.scaledByLoad,
+  )
+  const passwords = checkSharePasswords(scaled.requests, options.source.env)
+  const built = await planBuiltImages(passwords.requests, options, deps, signal)
+  const { requests, state } = built
+  const nodes = [...state.nodes.values()]
+  const builtServices = new Set(
+    requests.services.flatMap(({ name, spec }) => (parseBuiltImage(imageOf(spec)) === null ? [] : name)),
+  )
+  const resolveModeFor = (name: string) =>
+    pinnedImages.has(name) || builtServices.has(name) ? 'always' : resolveImage
+  const liveByName = new Map(live.services.map((each) => [each.name, each]))
+  const stackServices = live.services.filter((each) => each.stack === stack)
+  const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
+  const imagesToResolve = requests.services
+    .filter(({ name, spec }) =>
+      shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
+    )
+    .map(({ spec }) => imageOf(spec))
+  const volumeNames = findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)
+  // A routine deploy must not contact every node only for networks that its services already use.
+  const checksNetworks =
+    volumeNames.length + ports.length > 0 ||
+    requests.services.some(({ name }) => !liveByName.has(name)) ||
+    listNetworkNames(requests).some((name) => !live.networks.some((each) => each.name === name))
+  const [imageLookups, inspection] = await Promise.all([
+    lookUpImages(engine, imagesToResolve, logins, signal, deps.imageCache),
+    deps.inspect({
+      volumes: new Set(volumeNames),
+      networks: checksNetworks ? listNetworkNames(requests) : [],
+      ports: new Set(ports.map(({ port }) => port)),
+      paths: listUnpinnedPaths(requests.services, nodes),
+    }),
+  ])
+  const imagesToRenew = new Set<string>()
+  if (options.renewCredentials)
+    for (const image of new Set(requests.services.map(({ spec }) => imageOf(spec))))
+      if (!imageLookups.get(image)?.isLoginRefused && (await logins(image)) !== null) imagesToRenew.add(image)
+  return {
+    requests,
+    ports,
+    live,
+    stackServices,
+    liveRevisions: findLiveRevisions(deps.history, live, stack, deps.scaledByLoad),
+    state,
+    nodes,
+    inspection,
+    built,
+    resolveImage,
+    resolveModeFor,
+    imageLookups,
+    imagesToRenew,
+    findings: { passwords: passwords.findings, scaled: scaled.findings },
+  }
+}
+
+const taskRecord = z.looseObject({ ServiceID: z.string() })
+
+/**
+ * Adds tasks that are still starting to the running count from GET /services. Otherwise, a service that is
+ * starting would look as if its tasks had exited.
+ */
+async function withStartingTasks(
+  { engine, live }: PlanDeps,
+  stack: string,
+  signal: AbortSignal,
+): Promise<LiveSwarm> {
+  const underReplicated = live.services.filter(
+    ({ stack: owner, status }) => owner === stack && status.running < status.desired,
+  )
+  if (underReplicated.length === 0) return live
+  const filters = { service: underReplicated.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
+  const about = `the tasks of ${stack}`
+  const tasks = await listTasks(engine, signal, { filters, about })
+  const counts = new Map<string, number>()
+  for (const task of tasks) {
+    const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')
+    counts.set(id, (counts.get(id) ?? 0) + 1)
+  }
+  return {
+    ...live,
+    services: live.services.map((service) =>
+      underReplicated.includes(service)
+        ? { ...service, status: { ...service.status, running: counts.get(service.id) ?? 0 } }
+        : service,
+    ),
+  }
+}
