@@ -1,12 +1,11 @@
 // Finds and reads a Compose project as `docker compose` does.
-import { readdir } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { basename, delimiter, dirname, join, parse, resolve } from 'node:path'
-import { adaptStack } from '../../main/core/compose/adaptToSwarm/adaptStack.ts'
-import { dotEnvOf } from '../../main/core/compose/load/loadFiles.ts'
-import { loadStack } from '../../main/core/compose/loadStack.ts'
+import { dotEnvOf, variablesOf } from '../../main/core/compose/load/loadFiles.ts'
+import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
+import { findProjectName } from '../../main/core/compose/resolve/resolveProject.ts'
 import { relativePosixPath } from '../../main/core/platform/paths.ts'
-import { readTextFile } from '../../main/core/platform/textFiles.ts'
-import { findDefaultFiles, readComposeFiles } from '../../main/features/stacks/index.ts'
+import { findDefaultFiles, readComposeFiles, stackFileOf } from '../../main/features/stacks/index.ts'
 import { NAMED_OVERRIDE_CHOICE } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import {
@@ -16,7 +15,7 @@ import {
   type AdaptChoices,
 } from '../../shared/model/swarm/stack.ts'
 import type { Options } from './options.ts'
-import { readMissingFiles, readVariables } from './readStackFiles.ts'
+import { readVariables } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface Project {
@@ -29,35 +28,34 @@ export interface Project {
 
 /** Throws AppError `input.invalid` if there is no project, or if a file cannot be read. */
 export async function readProject(options: Options, terminal: Terminal): Promise<Project> {
-  const env = await readVariables(options, terminal)
-  const { paths, hasNamedFiles } = await findFiles(options, env, terminal)
+  const { COMPOSE_ENV_FILES: listed, COMPOSE_DISABLE_ENV_FILE: disabled = '' } = terminal.env
+  const envFiles = options.envFiles.length > 0 || !listed ? options.envFiles : listed.split(',')
+  const readsDotEnv = envFiles.length === 0 && !/^(1|t|true)$/i.test(disabled)
+  const given = await readVariables({ ...options, envFiles }, terminal)
+  // Without -f, the current folder's `.env` can name the files. It then overrides the `.env` beside them.
+  const local = readsDotEnv && options.files.length === 0 ? await readDotEnv(terminal.cwd, given) : {}
+  const { paths, hasNamedFiles } = await findFiles(options.files, { ...local, ...given }, terminal)
   const folder = dirname(paths[0] ?? '')
+  const env = folder === resolve(terminal.cwd) ? given : { ...local, ...given }
   const compose = paths.map((path) => relativePosixPath(folder, path))
   // Unlike a caller of the browser host, the user of a terminal may read any file.
   const read = await readComposeFiles(folder, compose, terminal.interrupt, parse(folder).root, env)
   // `--env-file` replaces `.env`, which a service may still use as its `env_file`.
   const isUsed = ({ path }: StackFile): boolean =>
-    path !== '.env' ||
-    options.envFiles.length === 0 ||
-    read.files.some(({ text }) => /(^|[\s/"'[])\.env(?![\w.-])/.test(text))
+    path !== '.env' || readsDotEnv || read.files.some(({ text }) => /(^|[\s/"'[])\.env(?![\w.-])/.test(text))
   const source = {
     ...read,
     files: read.files.filter(isUsed),
     env,
     profiles: options.profiles,
     origin: { folder: read.origin?.folder ?? folder, home: terminal.homeDir },
-    ...(options.envFiles.length > 0 && { readsDotEnv: false }),
+    ...(!readsDotEnv && { readsDotEnv }),
   }
 
-  const asProject = { origin: 'folder', isLocal: false } as const
   const choices = {
     [NAMED_OVERRIDE_CHOICE]: { on: hasNamedFiles && /\.override\.ya?ml$/.test(compose[1] ?? '') },
   }
-  const draft = adaptStack(source, options.stack || 'stack', choices, env, [], { asProject })
-  // A path with a variable is known only now.
-  source.files.push(...(await readMissingFiles(loadStack(draft.source).check, folder, source.files)))
-  const name = (draft.name ?? basename(folder)).toLowerCase().replaceAll(/[^a-z0-9_-]|^[_-]+/g, '')
-  const stack = options.stack || stackName.safeParse(name).data
+  const stack = options.stack || nameStack(source, folder)
   if (stack === undefined)
     throw new AppError('input.invalid', 'The project’s name is not a valid stack name.', {
       hint: 'Pass a name with -p.',
@@ -65,16 +63,22 @@ export async function readProject(options: Options, terminal: Terminal): Promise
   return { stack, source, choices }
 }
 
-async function findFiles({ files, envFiles }: Options, env: StackSource['env'], { cwd }: Terminal) {
-  const text = envFiles.length === 0 ? await readTextFile(join(cwd, '.env')) : null
-  const dotEnv = dotEnvOf({
-    files: [{ path: '.env', text: text ?? '', encoding: 'utf8' }],
-    compose: ['compose.yaml'],
-    env,
-    profiles: [],
-  })
-  const lookUp = (name: string): string | undefined => env[name] ?? dotEnv.get(name)
-  const listed = lookUp('COMPOSE_FILE')?.split(lookUp('COMPOSE_PATH_SEPARATOR') || delimiter) ?? []
+function nameStack(source: StackSource, folder: string): string | undefined {
+  const files = ProjectFiles.of(source)
+  const name = findProjectName(files, source.compose, variablesOf(source, { variables: {} }).lookup)
+  return stackName.safeParse((name ?? basename(folder)).toLowerCase().replaceAll(/[^a-z0-9_-]|^[_-]+/g, ''))
+    .data
+}
+
+async function readDotEnv(folder: string, env: StackSource['env']): Promise<StackSource['env']> {
+  const bytes = await readFile(join(folder, '.env')).catch(() => Buffer.of())
+  return Object.fromEntries(
+    dotEnvOf({ files: [stackFileOf('.env', bytes)], compose: ['compose.yaml'], env, profiles: [] }),
+  )
+}
+
+async function findFiles(files: Options['files'], env: StackSource['env'], { cwd }: Terminal) {
+  const listed = env['COMPOSE_FILE']?.split(env['COMPOSE_PATH_SEPARATOR'] || delimiter) ?? []
   const named = files.length > 0 ? files : listed.filter((path) => path !== '')
   if (named.length > 0) return { paths: named.map((path) => resolve(cwd, path)), hasNamedFiles: true }
   for (let folder = cwd; ; folder = dirname(folder)) {

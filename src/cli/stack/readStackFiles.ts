@@ -58,7 +58,7 @@ export async function readSource(options: Options, terminal: Terminal): Promise<
   return { ...source, env: Object.fromEntries(used) }
 }
 
-export async function readMissingFiles(
+async function readMissingFiles(
   { missingFiles }: StackCheck,
   folder: string,
   known: readonly StackFile[],

@@ -1,9 +1,11 @@
 // Translates a project for Swarm with the command's choices, and reports its problems.
+import { variablesOf } from '../../main/core/compose/load/loadFiles.ts'
 import { loadStack } from '../../main/core/compose/loadStack.ts'
-import { REGISTRY_CHOICE } from '../../shared/compose/projectRecord.ts'
+import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
+import { resolveProject } from '../../main/core/compose/resolve/resolveProject.ts'
+import { OVERRIDE_CHOICE, PROJECT_KEY, REGISTRY_CHOICE } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Adaptation, ComposeProblem, StackSource } from '../../shared/model/swarm/stack.ts'
-import { YamlFile } from '../../shared/yaml/yamlFile.ts'
 import type { Project } from './readProject.ts'
 import { assertValid } from './readStackFiles.ts'
 import type { Report } from './report.ts'
@@ -49,10 +51,7 @@ export async function translate(
       },
     )
   assertValid(problems, terminal)
-  assertValid(
-    loaded.map((each) => locateInProject(each, project.source, source)),
-    terminal,
-  )
+  if (hasErrors) assertValid(locateInProject(loaded, project.source, adaptations), terminal)
   // The variables are saved in the stack's history, so pass on only those that the files use.
   const dotEnv = source.files.find(({ path }) => path === '.env')?.text ?? ''
   const inDotEnv = new Set([...dotEnv.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name))
@@ -68,18 +67,23 @@ const formatChoice = ({ id, service, title, ways, way }: Adaptation): string =>
     ...ways.flatMap((each) => (each.id === way ? [] : `  --choose ${id}=${each.id}  # ${each.label}`)),
   ].join('\n')
 
-/** Moves a problem from its line in the translated files to the same key in the project's file. */
+/** Moves each problem from its line in the stack file to the last of the project's files that sets the key. */
 function locateInProject(
-  problem: ComposeProblem,
-  project: StackSource,
-  translated: StackSource,
-): ComposeProblem {
-  const [original, changed] = [project, translated].map(({ files }) =>
-    files.find(({ path }) => path === problem.place?.file),
+  problems: readonly ComposeProblem[],
+  source: StackSource,
+  adaptations: readonly Adaptation[],
+): ComposeProblem[] {
+  const isLeftOut = adaptations.some(({ id, way }) => id === OVERRIDE_CHOICE && way === 'out')
+  const { root, locate } = resolveProject(
+    ProjectFiles.of(source),
+    source.compose.slice(0, isLeftOut ? 1 : undefined),
+    variablesOf(source, { variables: {} }).lookup,
   )
-  if (problem.path === '' || original === undefined || original.text === changed?.text) return problem
-  const yaml = new YamlFile(original.path, original.text)
-  const keys = problem.path.split(/[.[\]]+/).filter((key) => key !== '')
-  const places = keys.map((_, index) => yaml.locate(yaml.document.getIn(keys.slice(0, index + 1), true)))
-  return { ...problem, place: places.findLast((place) => place !== null) ?? null }
+  return problems.map((problem) => {
+    // The translation's own errors already have such a position.
+    if (['', PROJECT_KEY].includes(problem.path) || problem.place?.file !== source.compose[0]) return problem
+    const keys = problem.path.split(/[.[\]]+/).filter((key) => key !== '')
+    const places = keys.map((_, index) => locate(root.getIn(keys.slice(0, index + 1), true)))
+    return { ...problem, place: places.findLast((place) => place !== null) ?? null }
+  })
 }

@@ -15,7 +15,7 @@ export const OVERRIDE_CHOICE = 'override'
 /** The ID of the choice that is `on` if the last command named the override file, which then is included. */
 export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
 /** Raise it if the same files get another translation, so that a merge does not take the old one for an edit. */
-export const TRANSLATOR_VERSION = 1
+export const TRANSLATOR_VERSION = 2
 
 /** A `build` section. Variables are not expanded, because their values may be secret. */
 const projectBuild = z.object({
@@ -56,6 +56,8 @@ const projectRecord = z.object({
   translator: z.coerce.number().default(0),
   /** The Compose files that were read, including an override file that was left out. */
   files: z.array(z.string()).default([]),
+  /** The other Compose files, which `include` and `extends` refer to. */
+  included: z.array(z.string()).default([]),
   /** True if the translation is for a Docker Engine on the computer that has the folder. */
   local: z.stringbool().default(false),
   /** Only the choices that the user made. */

@@ -26,6 +26,8 @@ const MAX_EXPANDED_NODES = 100_000
 
 export class YamlFile {
   readonly path: string
+  /** The text before any edits. */
+  readonly source: string
   readonly document: Document
   /** True if an alias refers to an anchor that does not exist. */
   hasUnknownAlias = false
@@ -34,7 +36,7 @@ export class YamlFile {
   readonly #byteOrderMark: string
   readonly #crlf: boolean
   /** Any YAML documents after the first. Docker ignores them, so they are written back unchanged. */
-  readonly #trailingDocuments: string
+  #trailingDocuments: string
   #expandedNodeCount = 0
   /** Cached because `Alias.resolve` walks the whole document on every call. */
   readonly #aliasTargets = new Map<Alias, Node>()
@@ -43,6 +45,7 @@ export class YamlFile {
     this.path = path
     // A lone carriage return is also a line break, but the parser does not treat it as one.
     const text = source.replace(/\r(?!\n)/g, '\n')
+    this.source = text
     this.#byteOrderMark = text.startsWith('\uFEFF') ? '\uFEFF' : ''
     this.#crlf = /\r\n/.test(text)
     this.#unindentedLists = /^( *)[^\s#-][^\n]*:[ \t]*\r?\n\1- /m.test(text)
@@ -68,6 +71,29 @@ export class YamlFile {
   get root(): YAMLMap | null {
     const { contents, errors } = this.document
     return errors.length === 0 && isMap(contents) ? contents : null
+  }
+
+  /** Parses the file's next document. Its lines keep their numbers. */
+  next(): YamlFile | undefined {
+    const rest = this.#trailingDocuments
+    if (rest === '') return undefined
+    return new YamlFile(this.path, this.source.slice(0, -rest.length).replaceAll(/[^\n]/g, '') + rest)
+  }
+
+  /** Makes `root` the file's only document, and expands each alias whose anchor is gone. Returns the text. */
+  replaceRoot(root: YAMLMap): string {
+    const anchors = new Map<string, Node>()
+    this.#expandedNodeCount = 0
+    visit(root, {
+      Alias: (_, alias) =>
+        anchors.get(alias.source) === this.#aliasTargets.get(alias) ? undefined : this.expand(alias),
+      Value: (_, node) => {
+        if (node.anchor !== undefined) anchors.set(node.anchor, node)
+      },
+    })
+    this.document.contents = root
+    this.#trailingDocuments = ''
+    return this.text()
   }
 
   text(): string {
@@ -131,9 +157,10 @@ export class YamlFile {
     const merged = new Map<string, Pair>()
     for (const pair of node.items) {
       if (keyOf(pair.key) !== '<<') {
-        copy.items.push(
-          new Pair(pair.key, isNode(pair.value) ? this.expand(pair.value, isInAlias) : pair.value),
+        const [key, value] = [pair.key, pair.value].map((each) =>
+          isNode(each) ? this.expand(each, isInAlias) : each,
         )
+        copy.items.push(new Pair(key, value))
         continue
       }
       const value = isNode(pair.value) ? this.expand(pair.value, isInAlias) : null

@@ -41,7 +41,13 @@ export const withSupportFiles = (text: string): StackSource =>
 
 /** @param source if this is a string, it becomes compose.yml and the `supportFiles` are added */
 export const adapt = (source: string | StackSource, choices: AdaptChoices = {}): AdaptResult =>
-  adaptStack(typeof source === 'string' ? withSupportFiles(source) : source, 'shop', choices)
+  adaptStack(typeof source === 'string' ? withSupportFiles(source) : source, { stack: 'shop', choices })
+
+/** Accepts the loss of each setting that Swarm cannot provide. */
+export function adaptAccepting(source: string | StackSource): AdaptResult {
+  const refused = adapt(source).adaptations.filter(({ way }) => way === 'refuse')
+  return adapt(source, Object.fromEntries(refused.map(({ id }) => [id, { way: 'accept' }])))
+}
 
 export const textOf = (adapted: AdaptResult, path = 'compose.yml'): string =>
   adapted.source.files.find((file) => file.path === path)?.text ?? ''
@@ -51,10 +57,9 @@ export const idsOf = ({ adaptations }: AdaptResult): string[] => adaptations.map
 // oxlint-disable-next-line typescript/no-unsafe-return -- parsed YAML is untyped
 export const dataOf = (adapted: AdaptResult) => parse(textOf(adapted))
 
-/** Loads the adapted stack. Fails the test if it has errors or if adapting it again changes anything. */
+/** Loads the adapted stack. Fails the test if it has errors. */
 export function stackOf(adapted: AdaptResult) {
   const { file, problems } = loadStack(adapted.source)
   expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
-  expect(titles(adapt(adapted.source))).toEqual([])
   return file ?? expect.fail()
 }

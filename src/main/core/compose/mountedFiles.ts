@@ -17,7 +17,11 @@ export const pathInFolder = (path: string, folder: string): string =>
  * files and env files are left out, so that their contents are not exposed to the container.
  */
 export function readMountedFiles(
-  { files, compose, listings }: Pick<StackSource, 'files' | 'compose' | 'listings'>,
+  {
+    files,
+    compose,
+    listings,
+  }: Pick<StackSource, 'files' | 'listings'> & { readonly compose: readonly string[] },
   path: string,
 ): { readonly files: readonly StackFile[]; readonly listing: MountListing } {
   const inside = files.filter(

@@ -31,7 +31,7 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       const isUsersComputer = source.origin !== undefined || caller.via === 'desktop'
       const options = {
         stack,
-        project,
+        conversion: project,
         deployed: last?.document.source,
         env: redactEnv(withVisibleVariables(source, stacks, caller).env, source.env),
         shares: stacks.shares.list(),

@@ -81,12 +81,15 @@ export const isTranslationStale = (draft: StackDraft): boolean =>
 function describeInputs(draft: StackDraft): string {
   const { files, env, profiles, withoutVariables } = getOriginalSource(draft)
   const paths = files.map(({ path }) => path).toSorted()
-  const dotEnv = findSourceFile(draft.source, '.env')?.text
+  // The translation merges the other YAML files into the stack file.
+  const texts = files.flatMap(({ path, text }) =>
+    path === '.env' || (/\.ya?ml$/i.test(path) && !draft.source.compose.includes(path)) ? text : [],
+  )
   return JSON.stringify([
     draft.name,
     draft.translation?.choices,
     paths,
-    dotEnv,
+    texts,
     env,
     profiles,
     withoutVariables,

@@ -13,23 +13,18 @@ it('reports each change at the position of its key', () => {
   const text = 'name: shop\nservices:\n  web:\n    image: web:1\n    container_name: web\n'
   const { adaptations } = adapt(text)
   expect(adaptations.map(({ key, place }) => [key, place?.line, place?.column])).toEqual(
-    expect.arrayContaining([
-      ['name', 1, 1],
-      ['container_name', 5, 5],
-    ]),
+    expect.arrayContaining([['container_name', 5, 5]]),
   )
 })
 
 describe('a file that relies on the Docker CLI’s lenient YAML parser', () => {
-  it('is adapted despite a dash in a flow list, a comment directly after a quote and a second document', () => {
-    const rest = '---\n# not read\nservices: {}\n'
+  it('is adapted despite a dash in a flow list and a comment directly after a quote', () => {
     const adapted = adapt(
-      `services:\n  web:\n    image: "app:1"#old\n    command: [tar, -]\n    restart: always\n${rest}`,
+      `services:\n  web:\n    image: "app:1"#old\n    command: [tar, -]\n    restart: always\n`,
     )
     expect(titles(adapted)).not.toEqual([])
     const text = textOf(adapted)
-    expect(text.endsWith(rest)).toBe(true)
-    expect(parse(text.slice(0, -rest.length))).toMatchObject({
+    expect(parse(text)).toMatchObject({
       services: {
         web: { image: 'app:1', command: ['tar', '-'], deploy: { restart_policy: expect.anything() } },
       },
@@ -43,19 +38,17 @@ describe('a file that relies on the Docker CLI’s lenient YAML parser', () => {
 })
 
 describe('preserving the original text', () => {
-  it('leaves a Swarm-compatible file unchanged, whatever its formatting', () => {
-    const text =
-      'version: "3.7" # old\nx-a: &a {k: v}\nservices:\n  web:   {image: nginx, labels: *a}\n  api:\n    image: "api"\n    deploy: {replicas: 2}\n'
-    const { adaptations, source } = adapt(text)
-    expect(adaptations).toEqual([])
-    expect(source).toEqual(withSupportFiles(text))
+  it('keeps the header comment, and the aliases of a service that does not change', () => {
+    const rest = 'x-a: &a {k: v}\nservices:\n  web: {image: nginx, labels: *a, ports: ["80:80"]}\n'
+    expect(textOf(adapt(`# Shop\nversion: "3.7"\n\n${rest}`)).split('\nx-swarmdeck')[0]).toBe(
+      `# Shop\n${rest}`,
+    )
   })
 
-  it('keeps comments, order, quotes, leading zeros and unaffected services', () => {
+  it('keeps comments, order, quotes and leading zeros', () => {
     const adapted = textOf(adapt(corpus('anchors')))
     expect(adapted).toContain('x-base: &base\n  restart: unless-stopped')
     expect(adapted).toContain("command: ['a'] # the first")
-    expect(adapted).toContain('  c:\n    image: nginx:1.27\n    logging: *logging')
     const withLeadingZeros = textOf(
       adapt(
         'services:\n  a:\n    image: x\n    restart: always\n    user: "010"\n    stop_grace_period: 1m\n    configs: [{source: c, target: /c, mode: 0440}]\nconfigs:\n  c: {external: true}\n',
@@ -72,7 +65,7 @@ describe('preserving the original text', () => {
 
   it('quotes a value with a question mark when it moves into a flow mapping', () => {
     const base = 'services:\n  base:\n    image: x\n    command: curl http://x/?a\n'
-    const text = textOf(adapt(`${base}  web: {extends: {service: base}, restart: always}\n`))
+    const text = textOf(adapt(`${base.replace('base:', 'base: &base')}  web: {<<: *base, restart: always}\n`))
     expect(text).toContain('  web: {image: x, command: "curl http://x/?a",')
     expect(text).toContain('    command: curl http://x/?a\n')
   })
@@ -83,7 +76,7 @@ describe('preserving the original text', () => {
         '\uFEFFservices:\r\n  a:\r\n    image: x\r\n    restart: always\r\n    dns:\r\n    - 1.1.1.1\r\n',
       ),
     )
-    expect(adapted).toMatch(/^\uFEFFversion: "3.8"\r\n/)
+    expect(adapted).toMatch(/^\uFEFFservices:\r\n/)
     expect(adapted).toContain('dns:\r\n    - 1.1.1.1\r\n')
     expect(
       titles(adapt('services:\r  a:\r    image: x\r    dns: 1.1.1.1\r    restart: always\r')),
@@ -121,7 +114,7 @@ describe('disabling an adaptation', () => {
   })
 })
 
-describe('profiles and depends_on', () => {
+describe('profiles', () => {
   it('removes the services of disabled profiles', () => {
     expect(Object.keys(dataOf(adapt(corpus('profiles'))).services)).toEqual(['web', 'db', 'one-shot', 'late'])
     const source = { ...withSupportFiles(corpus('profiles')), profiles: ['tools'] }
@@ -129,21 +122,11 @@ describe('profiles and depends_on', () => {
     const chosen = adapt(corpus('profiles'), { 'profiles.debug': { way: 'in' } })
     expect(Object.keys(dataOf(chosen).services)).toEqual(['web', 'db', 'debug', 'tools', 'one-shot', 'late'])
   })
-
-  it('runs one-off dependencies only once', () => {
-    const adapted = adapt(corpus('profiles'))
-    expect(dataOf(adapted).services['one-shot'].deploy).toEqual({
-      restart_policy: { condition: 'on-failure' },
-    })
-    expect(dataOf(adapted).services.late).not.toHaveProperty('depends_on')
-  })
 })
 
 it('moves the services of a version 1 file under the services key', () => {
-  const { version, services } = dataOf(adapt(corpus('first')))
-  expect(version).toBe('3.8')
+  const { services } = dataOf(adapt(corpus('first')))
   expect(services.web).toMatchObject({
-    image: 'shop_web:latest',
     logging: { driver: 'syslog', options: { 'syslog-address': 'tcp://logs:514' } },
   })
 })

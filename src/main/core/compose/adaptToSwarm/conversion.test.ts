@@ -28,9 +28,10 @@ function convert(
     folder: '/opt/blog',
     services,
   }
-  const result = adaptStack(sourceOf({ 'compose.yml': text, ...files }), 'blog', choices, {}, [], {
-    project,
-    asProject: { origin: 'conversion', isLocal: false },
+  const result = adaptStack(sourceOf({ 'compose.yml': text, ...files }), {
+    stack: 'blog',
+    choices,
+    conversion: project,
   })
   const { file, problems } = loadStack(result.source)
   return {

@@ -11,7 +11,7 @@ export interface DeployedProject {
   readonly record: ProjectRecord
   /** True if the stack came from a conversion, also once a project has taken it over. */
   readonly isConverted: boolean
-  /** Each service's definitions, one per file. Later definitions take precedence. */
+  /** Each service's definitions. Version 0.3 kept the project's files apart, and a later one takes precedence. */
   readonly services: ReadonlyMap<string, readonly YAMLMap[]>
   /** Returns a copy of the volume's definition. */
   volume(key: string): YAMLMap | null

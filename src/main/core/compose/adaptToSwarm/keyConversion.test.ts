@@ -10,10 +10,6 @@ import {
   titles,
 } from '../../../../testing/compose/swarmAdaptationFixture.ts'
 
-it('replaces a build in a template with an image name', () => {
-  expect(dataOf(adapt(corpus('anchors'))).services.b).toMatchObject({ image: 'shop_b:latest' })
-})
-
 describe('inline config content', () => {
   const adaptContent = (content: string, env = {}) => {
     const text = `services: { web: { image: nginx, configs: [c] } }
@@ -62,28 +58,23 @@ describe('resources', () => {
       restart_policy: { condition: 'none' },
       resources: { limits: { cpus: '0.5' } },
     })
-    expect(dataOf(adapt(corpus('limits'))).version).toBe('3.9')
   })
 
   it('reports unsupported keys with a hint', () => {
     const adapted = adapt(corpus('privileged'))
     expect(
       idsOf(adapted)
-        .filter((id) => id.startsWith('services.dind'))
+        .filter((id) => /^services\.dind\.\w+$/.test(id))
         .sort(),
     ).toEqual(
       [
         'cgroup',
         'cgroup_parent',
-        'deploy.restart_policy',
         'device_cgroup_rules',
-        'devices',
         'domainname',
-        'gpus',
         'ipc',
         'mac_address',
         'pid',
-        'privileged',
         'security_opt',
         'userns_mode',
         'uts',
@@ -145,19 +136,19 @@ describe('networking', () => {
 describe('files, secrets and configs', () => {
   it('are converted to stack file syntax', () => {
     const adapted = adapt(corpus('modern'))
-    const { services, configs, secrets, version } = dataOf(adapted)
-    expect(version).toBe('3.12')
+    const { services, configs, secrets } = dataOf(adapted)
     expect(configs.settings).toEqual({ file: './configs/settings' })
     expect(textOf(adapted, 'configs/settings')).toBe('[main]\nprice = 5$\n')
-    expect(secrets.token).toEqual({ external: true })
+    expect(secrets.token).toEqual({ file: './secrets/token' })
+    expect(textOf(adapted, 'secrets/token')).toBe('s3cret')
     expect(services.app.env_file).toEqual(['./base.env'])
     expect(services.app.labels).toEqual({ team: 'ops', version: '1.0' })
     expect(services.app.deploy.placement.constraints).toEqual([
       'node.platform.os == linux',
       'node.platform.arch == aarch64',
     ])
-    const withValue = adapt(corpus('modern'), { 'secrets.token.environment': { way: 'file' } })
-    expect(textOf(withValue, 'secrets/token')).toBe('s3cret')
+    const external = adapt(corpus('modern'), { 'secrets.token.environment': { way: 'external' } })
+    expect(dataOf(external).secrets.token).toEqual({ external: true })
   })
 
   it('converts relative bind mounts to configs, volumes, shares or node paths', () => {

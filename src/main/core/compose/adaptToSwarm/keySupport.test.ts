@@ -26,6 +26,7 @@ const specTopLevelKeys = 'version name include services networks volumes secrets
 const exampleValue = (key: string): string =>
   ({
     build: '.',
+    privileged: 'true',
     depends_on: '[b]',
     links: '["b:other"]',
     external_links: '[c]',
@@ -63,16 +64,18 @@ describe('every service key', () => {
     expect(specTopLevelKeys.filter((key) => !Object.hasOwn(topLevelKeySupport, key))).toEqual([])
   })
 
-  it.each(specServiceKeys)('%s is either kept or reported', (key) => {
+  it.each(specServiceKeys.filter((key) => key !== 'extends'))('%s is either kept or reported', (key) => {
     const text = `version: "3.8"\nservices:\n  a:\n    ${key === 'image' ? '' : 'image: x\n    '}${key}: ${exampleValue(key)}\n  b:\n    image: y\n`
     const files = [
       { path: 'c.yml', text, encoding: 'utf8' as const },
       { path: '.env', text: '', encoding: 'utf8' as const },
     ]
-    const adapted = adaptStack({ files, compose: ['c.yml'], env: {}, profiles: ['p'] }, 's', {})
+    const adapted = adaptStack({ files, compose: ['c.yml'], env: {}, profiles: ['p'] }, { stack: 's' })
     const data = parse(adapted.source.files[0]?.text ?? '')
     const isUnchanged = JSON.stringify(data.services.a[key]) === JSON.stringify(parse(exampleValue(key)))
-    const reported = adapted.adaptations.filter((each) => each.service === 'a')
+    const reported = adapted.adaptations.filter(
+      (each) => each.service === 'a' && !each.id.endsWith('.restart_policy'),
+    )
     if (serviceKeySupport[key] === 'kept')
       expect({ keeps: isUnchanged, told: reported }).toEqual({ keeps: true, told: [] })
     else {

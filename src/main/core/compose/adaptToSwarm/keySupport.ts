@@ -79,10 +79,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
     'Swarm cannot pass devices to tasks.',
     'Run the service with Compose on the host that has the device, or define a generic resource for the device.',
   ),
-  devices: warned(
-    'Swarm cannot pass devices to tasks.',
-    'Run the service with Compose on the host that has the device, or constrain the service to that node and bind-mount the device.',
-  ),
+  devices: 'rule',
   dns: 'kept',
   dns_opt: dropped(
     'Stack files do not support DNS resolver options.',
@@ -100,10 +97,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   extends: 'rule',
   external_links: 'rule',
   extra_hosts: 'kept',
-  gpus: refused(
-    'Swarm does not assign GPUs through this Compose key.',
-    'List the GPUs under node-generic-resources in daemon.json, and reserve them with generic_resources.',
-  ),
+  gpus: 'rule',
   group_add: refused(
     'Stack files do not support additional groups.',
     'Add the user to the groups in the image, or set “user: UID:GID”.',
@@ -154,10 +148,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
     'Swarm does not support pre-stop hooks.',
     'Have the application run the command when it receives the stop signal (stop_signal).',
   ),
-  privileged: warned(
-    'Swarm cannot run privileged tasks.',
-    'Grant access with cap_add and bind mounts, or run the service with Compose on each host.',
-  ),
+  privileged: 'rule',
   profiles: 'rule',
   provider: refused('Swarm does not support providers.', 'Run the dependency as a regular service.'),
   pull_policy: dropped(
@@ -169,10 +160,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   ),
   read_only: 'kept',
   restart: 'rule',
-  runtime: refused(
-    'Stack files cannot select a runtime.',
-    'On one or more nodes, make this runtime the default in daemon.json. Then constrain the service to those nodes.',
-  ),
+  runtime: 'rule',
   scale: 'rule',
   secrets: 'kept',
   security_opt: warned(
@@ -238,14 +226,8 @@ export const serviceNetworkKeySupport: Readonly<Record<string, KeySupport>> = {
   driver_opts: 'kept',
   gw_priority: dropped('Swarm chooses the default gateway.'),
   interface_name: dropped('Swarm names network interfaces automatically.'),
-  ipv4_address: ignored(
-    'Swarm assigns task addresses automatically.',
-    'Connect to the service by name instead.',
-  ),
-  ipv6_address: ignored(
-    'Swarm assigns task addresses automatically.',
-    'Connect to the service by name instead.',
-  ),
+  ipv4_address: 'rule',
+  ipv6_address: 'rule',
   link_local_ips: dropped('Swarm assigns task addresses automatically.'),
   mac_address: dropped('Swarm assigns task addresses automatically.'),
   priority: dropped('Swarm chooses the order of networks.'),

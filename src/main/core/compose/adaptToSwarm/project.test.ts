@@ -15,9 +15,7 @@ interface Options extends Partial<StackSource> {
 
 function translate(text: string, { others, choices = {}, isLocal = false, ...rest }: Options = {}) {
   const source = { ...sourceOf({ 'compose.yml': text, ...others }), ...rest }
-  const result = adaptStack(source, 'shop', choices, source.env, [], {
-    asProject: { origin: 'folder', isLocal },
-  })
+  const result = adaptStack(source, { stack: 'shop', choices, isLocal })
   const { file, problems } = loadStack(result.source)
   const record = readProjectRecord(result.source) ?? expect.fail('no record')
   return {
@@ -37,7 +35,7 @@ const services = (...lines: string[]): string => `services:\n${lines.map((line) 
 describe('the record', () => {
   it('is written even if nothing else changes', () => {
     const { record, problems } = translate(services('web: { image: web }'))
-    expect(record).toMatchObject({ origin: 'folder', files: ['compose.yml'], local: false, builds: {} })
+    expect(record).toMatchObject({ origin: 'files', files: ['compose.yml'], local: false, builds: {} })
     expect(problems).toEqual([])
   })
 
@@ -379,8 +377,8 @@ describe('variables', () => {
 
 it.each([
   [{}, ['web'], ['note overrideLeftOut']],
-  [{ isLocal: true }, ['admin', 'web'], []],
-  [{ choices: { override: { way: 'in' } } }, ['admin', 'web'], []],
+  [{ isLocal: true }, ['web', 'admin'], []],
+  [{ choices: { override: { way: 'in' } } }, ['web', 'admin'], []],
 ])('reads the override file only on this computer or by choice: %j', (options, names, notes) => {
   const compose = ['compose.yml', 'compose.override.yml']
   const others = { 'compose.override.yml': services('admin: { image: adminer }') }
@@ -476,9 +474,7 @@ it('shortens a config’s key to fit a long stack name', () => {
     'compose.yml': services(`web: { image: web, volumes: ["./${path}:/a"] }`),
     [path]: 'a',
   })
-  const result = adaptStack(source, 'a'.repeat(36), {}, {}, [], {
-    asProject: { origin: 'files', isLocal: false },
-  })
+  const result = adaptStack(source, { stack: 'a'.repeat(36) })
   expect(loadStack(result.source).check.configs).toEqual(['logstash_nginx_conf'])
 })
 

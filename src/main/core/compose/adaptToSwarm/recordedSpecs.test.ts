@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { sampleProjects } from '../../../../testing/compose/sampleProjects.ts'
 import {
+  adaptAccepting,
   corpus,
   corpusNames,
   sourceOf,
@@ -9,7 +10,6 @@ import {
 } from '../../../../testing/compose/swarmAdaptationFixture.ts'
 import { stackRequests } from '../buildDeployRequests.ts'
 import { loadStack } from '../loadStack.ts'
-import { adaptStack } from './adaptStack.ts'
 
 const sources = [
   ...sampleProjects.map(({ name, files }) => {
@@ -21,12 +21,7 @@ const sources = [
 
 it('translates the sample projects to the recorded service specs', async () => {
   const lines = sources.flatMap(([name, source]) => {
-    const translate = (choices = {}) =>
-      adaptStack(source, 'shop', choices, source.env, [], { asProject: { origin: 'files', isLocal: false } })
-    const refused = translate().adaptations.filter(({ way }) => way === 'refuse')
-    const { file, problems } = loadStack(
-      translate(Object.fromEntries(refused.map(({ id }) => [id, { way: 'accept' }]))).source,
-    )
+    const { file, problems } = loadStack(adaptAccepting(source).source)
     if (file === null)
       return problems.flatMap(({ severity, code }) => (severity === 'error' ? `${name}: ${code}` : []))
     return stackRequests(file, 'shop', '1.45').services.map(({ spec }) => `${name}: ${JSON.stringify(spec)}`)

@@ -1,9 +1,10 @@
-// The context passed to an adaptation rule: one service or top-level object in one file.
+// The context passed to an adaptation rule: one service or top-level object of the resolved project.
 import type { YAMLMap } from 'yaml'
 import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
 import type {
   AdaptChoices,
   Adaptation,
+  ComposeLocation,
   ComposeProblem,
   StackFile,
   StackSource,
@@ -12,8 +13,7 @@ import type { ProjectBuild, ProjectNote, ProjectRecord } from '../../../../share
 import type { RelayedPort } from '../../../../shared/network/portRelay.ts'
 import type { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
-import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { dropKey, hasKey, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { dropKey, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
 import type { DeployedProject } from './deployedProject.ts'
 import type { RelativeBind } from './service/inspectBind.ts'
 import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
@@ -54,41 +54,58 @@ export interface Choice {
   readonly text: string | null
 }
 
-/** State that all rules share. Rules add files and problems to this state. */
-export interface AdaptContext {
-  readonly source: StackSource
+export interface AdaptOptions {
   readonly stack: string
+  /** The user's choices by adaptation ID. */
+  readonly choices?: AdaptChoices
+  /** The variables that rules can inspect. Pass this if `source.env` is incomplete. */
+  readonly env?: StackSource['env']
+  /** Saved network shares that the user can choose as storage for volumes. */
+  readonly shares?: readonly ShareProfile[]
+  /** True if the Engine runs on the computer that has the project's folder. */
+  readonly isLocal?: boolean
+  /** If true, database ports stay published. The plan still warns about them. */
+  readonly keepsDatabasePorts?: boolean
+  /** The running Compose project that the stack replaces. */
+  readonly conversion?: RunningProject | undefined
+  /** The files of the stack's last revision. */
+  readonly deployed?: StackSource | undefined
+}
+
+/** The user's choices, and the proposals that have been made. */
+export interface ProposalLog {
   readonly choices: AdaptChoices
-  readonly shares: readonly ShareProfile[]
+  readonly adaptations: Adaptation[]
+  readonly notes: ProjectNote[]
+  /** Finds a node in the user's files. A node that a rule created has no position. */
+  readonly locate: (node: unknown) => ComposeLocation | null
+}
+
+/** State that all rules share. Rules add files and problems to this state. */
+export interface AdaptContext
+  extends ProposalLog, Required<Pick<AdaptOptions, 'shares' | 'isLocal' | 'keepsDatabasePorts'>> {
+  readonly source: StackSource
+  /** The stack's name. */
+  readonly name: string
+  readonly origin: ProjectRecord['origin']
+  readonly conversion: RunningProject | undefined
   /**
    * Looks up the value of a variable, so that rules can inspect it. The adapted files keep `${NAME}` as
    * written.
    */
   readonly lookup: Lookup
   readonly substitute: typeof substitute
-  /** Set if the files are translated as a project. `isLocal` means that the Engine runs on this computer. */
-  readonly asProject: { readonly origin: ProjectRecord['origin']; readonly isLocal: boolean } | undefined
-  readonly notes: ProjectNote[]
-  readonly adaptations: Adaptation[]
-  /** Adaptation IDs used so far. */
-  readonly ids: Set<string>
   readonly problems: ComposeProblem[]
   /** The stack's files by path, including the files that rules have changed or created. */
   readonly files: Map<string, StackFile>
-  /** Parses and caches a file. Returns null if it is missing or not a YAML mapping. */
-  readonly yaml: (path: string) => YamlFile | null
-  /** The root of the first Compose file. New top-level networks, configs and volumes are added here. */
-  readonly main: YAMLMap
-  /** The Compose files to merge after adapting. */
-  readonly compose: string[]
-  /** The files that are loaded through `include`, keyed by path. */
-  readonly included: Map<string, IncludedFile>
-  /** Each service's definitions, one per file. Later definitions take precedence. */
-  readonly services: Map<string, readonly RuleContext[]>
+  /** The resolved document, which the rules edit. */
+  readonly root: YAMLMap
+  /** All of the project's Compose files. */
+  readonly compose: readonly string[]
+  /** By name. It includes the services that are not deployed. */
+  readonly services: Map<string, RuleContext>
   /** Services that others depend on with `service_completed_successfully`. */
   readonly runOnce: Set<string>
-  /** Maps a service to the services that share its network namespace. */
-  readonly networkSharers: Map<string, ReadonlySet<string>>
   readonly builds: Map<string, ProjectBuild>
   readonly relayedPorts: RelayedPort[]
   /** By project path, the relative bind mounts of all services. */
@@ -106,42 +123,21 @@ export interface AdaptContext {
    * conversion.
    */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
-  /**
-   * If true, database ports stay published. Set this if the user cannot review the adaptations, as with
-   * templates. The deploy plan still warns about the ports.
-   */
-  readonly keepsDatabasePorts: boolean
-  /** The Compose project that the stack replaces. */
-  readonly project: RunningProject | undefined
-  isChanged: boolean
 }
 
-export interface IncludedFile {
-  /** The base folder for the file's relative paths. */
-  readonly folder: string
-  /** Env files that apply to this file only. */
-  readonly envFiles: readonly string[]
-  readonly variables: ReadonlyMap<string, string>
-}
-
-export interface RuleContext {
-  readonly stack: AdaptContext
-  readonly file: YamlFile
-  /** The key path of `node`, such as `services.web` or `volumes.data`. Empty for the root of the file. */
+interface Location {
+  /** The key path of `node`, such as `services.web` or `volumes.data`. Empty for the root. */
   readonly path: string
   readonly service: string | null
-  /** The YAML mapping to adapt. Aliases and merge keys are already expanded, except in the file's root mapping. */
   readonly node: YAMLMap
-  /** Records the proposal. The rule should apply it if the returned choice is `on`. */
-  propose(proposal: Proposal): Choice
-  /** Call this after editing `node` without `propose`, for example from a rule for another service. */
-  readonly markChanged: () => void
-  readonly isChanged: () => boolean
+  readonly key?: unknown
 }
 
-/** The definitions of this service in all merged files. Later definitions take precedence. */
-export const definitionsOf = ({ stack, service }: RuleContext): readonly RuleContext[] =>
-  stack.services.get(service ?? '') ?? []
+export interface RuleContext extends Location {
+  readonly stack: AdaptContext
+  /** Records the proposal. The rule should apply it if the returned choice is `on`. */
+  propose(proposal: Proposal): Choice
+}
 
 /** Returns the interpolated text for rules to inspect. The file itself keeps its variables. */
 export const expandVariables = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
@@ -153,94 +149,61 @@ export const expandPath = ({ stack }: Pick<RuleContext, 'stack'>, text: string):
 
 /** The service's interpolated image, or an empty string. */
 export const imageOf = (context: RuleContext): string =>
-  expandVariables(
-    context,
-    definitionsOf(context)
-      .flatMap(({ node }) => textIn(node, 'image') ?? [])
-      .at(-1) ?? '',
-  )
+  expandVariables(context, textIn(context.node, 'image') ?? '')
 
-/** Removes the key at this path from the service's definitions in all files. */
-export function dropEverywhere(context: RuleContext, ...path: readonly string[]): void {
-  for (const { node, markChanged } of definitionsOf(context)) {
-    const [parent, key] = [mapIn(node, ...path.slice(0, -1)), path.at(-1) ?? '']
-    if (parent === null || !hasKey(parent, key)) continue
-    dropKey(parent, key)
-    markChanged()
-  }
+/** Removes the key at this path below the context's node. */
+export function dropPath({ node }: RuleContext, ...path: readonly string[]): void {
+  const parent = mapIn(node, ...path.slice(0, -1))
+  if (parent !== null) dropKey(parent, path.at(-1) ?? '')
 }
 
-export function createRuleContext(
-  stack: AdaptContext,
-  file: YamlFile,
-  location: {
-    readonly path: string
-    readonly service: string | null
-    readonly node: YAMLMap
-    readonly key?: unknown
-  },
-): RuleContext {
-  let isChanged = false
-  const markChanged = (): void => {
-    isChanged = true
-    stack.isChanged = true
+export const createRuleContext = (stack: AdaptContext, location: Location): RuleContext => ({
+  stack,
+  ...location,
+  propose: (proposal) => propose(stack, location, proposal),
+})
+
+export function propose(stack: ProposalLog, location: Location, proposal: Proposal): Choice {
+  const id = proposal.id ?? [location.path, proposal.idSuffix ?? proposal.key].filter(Boolean).join('.')
+  const userChoice = findChoice(stack.choices, id) ?? {}
+  const switchable = proposal.switchable ?? true
+  const ways = proposal.ways ?? []
+  const way = ways.some(({ id }) => id === userChoice.way)
+    ? (userChoice.way ?? null)
+    : (proposal.way ?? ways[0]?.id ?? null)
+  const isNoOp = way !== null && way === proposal.noOpOption
+  const choice: Choice = {
+    on: !isNoOp && (switchable ? (userChoice.on ?? proposal.on ?? true) : true),
+    way,
+    text: userChoice.text ?? proposal.text ?? null,
   }
-  return {
-    stack,
-    file,
-    ...location,
-    markChanged,
-    isChanged: () => isChanged,
-    propose: (proposal) => {
-      const key = proposal.idSuffix ?? proposal.key
-      const id =
-        proposal.id ?? uniqueId(stack, `${location.path === '' ? '' : `${location.path}.`}${key}`, file)
-      const userChoice = findChoice(stack.choices, id) ?? {}
-      const switchable = proposal.switchable ?? true
-      const ways = proposal.ways ?? []
-      const way = ways.some(({ id }) => id === userChoice.way)
-        ? (userChoice.way ?? null)
-        : (proposal.way ?? ways[0]?.id ?? null)
-      const isNoOp = way !== null && way === proposal.noOpOption
-      const choice: Choice = {
-        on: !isNoOp && (switchable ? (userChoice.on ?? proposal.on ?? true) : true),
-        way,
-        text: userChoice.text ?? proposal.text ?? null,
-      }
-      const resolveText = (template: Proposal['title'] | undefined): string =>
-        typeof template === 'function' ? template(choice) : (template ?? '')
-      stack.ids.add(id)
-      const adaptation: Adaptation = {
-        id,
-        service: location.service,
-        key: proposal.key,
-        effect: proposal.effect,
-        title: resolveText(proposal.title),
-        reason: resolveText(proposal.reason),
-        hint: resolveText(proposal.hint),
-        ...choice,
-        text:
-          proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
-        switchable,
-        ways,
-        place: findPosition(file, [
-          proposal.at,
-          pairOf(location.node, proposal.key)?.key,
-          location.node,
-          location.key,
-        ]),
-      }
-      stack.adaptations.push(adaptation)
-      const isLoss = proposal.effect === 'refused' && choice.on
-      const report = proposal.report?.(choice) ?? (isLoss ? (['warning', 'unsupported'] as const) : undefined)
-      if (report !== undefined) stack.notes.push(toNote(adaptation, ...report))
-      if (choice.on) markChanged()
-      return choice
-    },
+  const resolveText = (template: Proposal['title'] | undefined): string =>
+    typeof template === 'function' ? template(choice) : (template ?? '')
+  const adaptation: Adaptation = {
+    id,
+    service: location.service,
+    key: proposal.key,
+    effect: proposal.effect,
+    title: resolveText(proposal.title),
+    reason: resolveText(proposal.reason),
+    hint: resolveText(proposal.hint),
+    ...choice,
+    text: proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
+    switchable,
+    ways,
+    place:
+      [proposal.at, pairOf(location.node, proposal.key)?.key, location.node, location.key]
+        .map(stack.locate)
+        .find(Boolean) ?? null,
   }
+  stack.adaptations.push(adaptation)
+  const isLoss = proposal.effect === 'refused' && choice.on
+  const report = proposal.report?.(choice) ?? (isLoss ? (['warning', 'unsupported'] as const) : undefined)
+  if (report !== undefined) stack.notes.push(toNote(adaptation, ...report))
+  return choice
 }
 
-/** A choice for the same key in a later file, `ID@file`, still applies once only one file has that key. */
+/** Version 0.3 stored the choice for a key in a later file as `ID@file`. */
 export const findChoice = (choices: AdaptChoices, id: string): AdaptChoices[string] | undefined =>
   choices[id] ?? Object.entries(choices).findLast(([key]) => key.startsWith(`${id}@`))?.[1]
 
@@ -249,22 +212,4 @@ function toNote(adaptation: Adaptation, severity: ProjectNote['severity'], code:
   const message = `${service === null || title.startsWith(`${service} `) ? '' : `${service}: `}${title}.`
   const note = { severity, code, message, hint: `${reason} ${hint}`.trim() }
   return severity === 'error' && place !== null ? { ...note, place } : note
-}
-
-/** Returns the first source position found in `nodes`. YAML nodes that a rule created have no position. */
-function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
-  for (const node of nodes) {
-    const place = file.locate(node)
-    if (place !== null) return place
-  }
-  return null
-}
-
-/** Makes an adaptation ID unique, because the same key can appear in several files. */
-function uniqueId({ ids }: AdaptContext, id: string, file: YamlFile): string {
-  const isTaken = (each: string): boolean => ids.has(each)
-  if (!isTaken(id)) return id
-  let other = `${id}@${file.path}`
-  for (let count = 2; isTaken(other); count++) other = `${id}@${file.path}:${count}`
-  return other
 }

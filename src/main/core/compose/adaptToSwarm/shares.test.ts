@@ -29,7 +29,7 @@ const saved = (
 const site = saved('Site', { kind: 'nfs', server: 'nas', path: '/srv/$x', version: '4.2', extra: 'noatime' })
 const team = saved('Team files', { kind: 'cifs', server: 'files', share: 'team', user: 'web' }, 'saved')
 const adapt = (name: string, choices: AdaptChoices) =>
-  adaptStack(withSupportFiles(corpus(name)), 'shop', choices, {}, [site, team])
+  adaptStack(withSupportFiles(corpus(name)), { stack: 'shop', choices, shares: [site, team] })
 
 it('offers saved shares by name and needs no address for them', () => {
   const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:id of Site' } })
@@ -77,12 +77,10 @@ it('adds nocopy if a project folder becomes an NFS volume', () => {
   const text = 'services:\n  web:\n    image: web\n    volumes: [./data:/data]\n'
   const files = [{ path: 'a.yml', text, encoding: 'utf8' as const }]
   const source = { files, compose: ['a.yml'], env: {}, profiles: [] }
-  const adapted = adaptStack(
-    source,
-    'shop',
-    { 'services.web.volumes./data': { way: 'share:id of Site' } },
-    {},
-    [site],
-  )
+  const adapted = adaptStack(source, {
+    stack: 'shop',
+    choices: { 'services.web.volumes./data': { way: 'share:id of Site' } },
+    shares: [site],
+  })
   expect(stackOf(adapted).services).toMatchObject([{ volumes: [{ volume: { nocopy: true } }] }])
 })

@@ -75,6 +75,6 @@ function reportMissingAddress(context: RuleContext, format: string): void {
     message: `${context.path} needs the address of a network share.`,
     hint: `Enter ${format}.`,
     path: context.path,
-    place: context.file.locate(context.node),
+    place: context.stack.locate(context.node),
   })
 }

@@ -11,52 +11,25 @@ import {
 it('warns if another service refers to a removed static address', () => {
   const { problems } = adapt(
     'services:\n  resolver: {image: a, networks: {lan: {ipv4_address: 172.20.0.2}}}\n  dns: {image: b, environment: {UPSTREAM: "172.20.0.2#5054"}, networks: [lan]}\nnetworks: {lan: }\n',
+    { 'services.resolver': { way: 'accept' } },
   )
   expect(problems.map(({ message }) => message)).toEqual([
     'resolver no longer has the address 172.20.0.2, but that address is still used in dns.environment.UPSTREAM.',
   ])
 })
 
-it('keeps a service behind a VPN stopped by default and moves the VPN’s ports to it', () => {
-  const text =
-    'services:\n  vpn: {image: a, cap_add: [NET_ADMIN], ports: ["8080:8080"]}\n  torrent: {image: b, network_mode: "service:vpn"}\n'
-  const { vpn, torrent } = dataOf(adapt(text)).services
-  expect([vpn.ports, torrent.ports, torrent.deploy.replicas]).toEqual([undefined, ['8080:8080'], 0])
-  const open = adapt(text, { 'services.torrent.network_mode': { way: 'open' } })
-  expect(dataOf(open).services.torrent.deploy?.replicas).toBeUndefined()
-  expect(titles(open)).toContain(
-    'torrent: Traffic will use the node’s own address instead of going through vpn',
-  )
-})
-
 describe('settings that use variables', () => {
   const adaptServices = (services: readonly string[], env: string) =>
     adapt(sourceOf({ 'compose.yml': `services:\n  ${services.join('\n  ')}\n`, '.env': env }))
 
-  it.each([
-    ['gluetun', '${MODE}'],
-    ['gluetun', 'service:${GATEWAY}'],
-    ['gluetun', '${UNSET:-service:gate}'],
-    ['${IMAGE}', 'service:gate'],
-    ['${VPN_IMAGE}', 'service:gate'],
-  ])('stops a VPN client if the gateway image is %s and network_mode is %s', (image, mode) => {
+  it.each(['${MODE}', 'service:${GATEWAY}', '${UNSET:-service:gate}'])('refuses network_mode %s', (mode) => {
     const adapted = adaptServices(
-      [`gate: {image: "${image}"}`, `app: {image: a, network_mode: "${mode}"}`],
-      'MODE=service:gate\nGATEWAY=gate\nIMAGE=gluetun\n',
+      ['gate: {image: gluetun}', `app: {image: a, network_mode: "${mode}"}`],
+      'MODE=service:gate\nGATEWAY=gate\n',
     )
-    expect(dataOf(adapted).services.app.deploy?.replicas).toBe(0)
-  })
-
-  it('does not move the ports of a VPN that several services share', () => {
-    const adapted = adaptServices(
-      [
-        'gate: {image: gluetun, ports: ["80:80"]}',
-        'a: {image: a, network_mode: "service:gate"}',
-        'b: {image: b, network_mode: "${MODE}"}',
-      ],
-      'MODE=service:gate\n',
+    expect(titles(adapted)).toContain(
+      'app: app cannot be deployed, because it needs “network_mode: service:gate”',
     )
-    expect(dataOf(adapted).services.gate.ports).toEqual(['80:80'])
   })
 
   it.each(['host', 'none'])('converts network_mode %s', (mode) => {
@@ -64,13 +37,9 @@ describe('settings that use variables', () => {
     expect(dataOf(adapted).services.app.networks).toEqual([`node_${mode}`])
   })
 
-  it.each([
-    ['${UNSET}', 'dropped'],
-    ['service:${UNSET}', 'refused'],
-  ])('reports network_mode %s as written', (mode, effect) => {
-    expect(adaptServices([`app: {image: a, network_mode: "${mode}"}`], '').adaptations).toContainEqual(
-      expect.objectContaining({ effect, title: expect.stringContaining(mode) }),
-    )
+  it('reports an unset network_mode as written', () => {
+    const adapted = adaptServices(['app: {image: a, network_mode: "${UNSET}"}'], '')
+    expect(titles(adapted)).toContain('app: “network_mode: ${UNSET}” is dropped')
   })
 
   it('converts cpu_quota and cpu_period', () => {

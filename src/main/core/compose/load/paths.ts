@@ -25,6 +25,12 @@ export const folderOf = (path: string): string => {
 export const resolveInFolder = (folder: string, path: string): string =>
   cleanPath(path.startsWith('/') ? path : `${folder}/${path}`)
 
+/** Makes an absolute path relative if it is inside `root`. */
+export function relativeToRoot(root: string | null, path: string): string {
+  const prefix = root === null ? null : `${cleanPath(root).replace(/\/$/, '')}/`
+  return prefix !== null && path.startsWith(prefix) ? path.slice(prefix.length) : path
+}
+
 export const hasDriveLetter = (path: string): boolean => /^[a-z]:[\\/]/i.test(path)
 
 /** Converts a source that was written on Windows, such as `.\html` or `C:\site`, to forward slashes. */

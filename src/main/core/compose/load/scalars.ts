@@ -56,7 +56,7 @@ function resolveTagged(text: string, tag: string | null): ResolvedScalar {
 
 const asText = (value: string): ResolvedScalar => ({ value, shown: value, type: 'text' })
 
-function resolvePlain(text: string): ResolvedScalar {
+export function resolvePlain(text: string): ResolvedScalar {
   if (nullLiterals.has(text)) return { value: null, shown: '', type: 'nothing' }
   if (trueLiterals.has(text)) return { value: true, shown: 'true', type: 'flag' }
   if (falseLiterals.has(text)) return { value: false, shown: 'false', type: 'flag' }

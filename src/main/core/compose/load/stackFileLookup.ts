@@ -1,6 +1,6 @@
 // Looks up a stack's files as the CLI does, relative to the first Compose file's folder.
 import type { StackCheck, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { cleanPath, folderOf, resolveInFolder } from './paths.ts'
+import { cleanPath, folderOf, relativeToRoot, resolveInFolder } from './paths.ts'
 
 export class Files {
   /** The folder of the first Compose file, which is the base for relative paths. */
@@ -75,11 +75,7 @@ export class Files {
 
   /** Converts a relative or absolute path to a path from the project root. */
   #pathOf(path: string): string {
-    const projectPath = resolveInFolder(this.folder, path)
-    const rootPrefix = this.root === null ? null : `${cleanPath(this.root).replace(/\/$/, '')}/`
-    return rootPrefix !== null && projectPath.startsWith(rootPrefix)
-      ? projectPath.slice(rootPrefix.length)
-      : projectPath
+    return relativeToRoot(this.root, resolveInFolder(this.folder, path))
   }
 
   get missing(): StackCheck['missingFiles'] {

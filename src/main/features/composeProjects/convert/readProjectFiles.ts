@@ -40,7 +40,7 @@ export async function readProjectFiles(
     files.set('.env', stackFileOf('.env', Buffer.from(parts.join('\n'))))
   }
   await readReferencedFiles(compose, {
-    textOf: (path) => files.get(path)?.text ?? null,
+    get: (path) => files.get(path),
     readOptional: async (path, role) => {
       // Mounted files stay on the node, and the stack keeps the running images.
       const bytes =

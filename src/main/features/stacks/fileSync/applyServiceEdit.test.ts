@@ -222,10 +222,10 @@ describe.each(['[5432]', '["5433:5432/tcp"]', '["0.0.0.0:5432:5432"]', '[{ targe
 
     test('are removed by the plan and by Adapt', () => {
       expect(apply(unpublish, text)).toEqual([base])
-      const { source, adaptations } = adaptStack(sourceOf(text), 'shop', {})
-      expect(source.files[0]?.text).not.toContain('5432')
+      const { source, adaptations } = adaptStack(sourceOf(text), { stack: 'shop' })
+      expect(source.files[0]?.text).not.toContain('ports:')
       const choices = { [adaptations[0]?.id ?? '']: { way: 'everywhere' } }
-      expect(adaptStack(sourceOf(text), 'shop', choices).source.files[0]?.text).toContain('5432')
+      expect(adaptStack(sourceOf(text), { stack: 'shop', choices }).source.files[0]?.text).toContain('ports:')
     })
   },
 )

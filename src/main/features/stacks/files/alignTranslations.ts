@@ -5,6 +5,10 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf, stableStringify } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dropKey, hasKey, keyOf, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { variablesOf } from '../../../core/compose/load/loadFiles.ts'
+import { formatProject } from '../../../core/compose/resolve/formatProject.ts'
+import { ProjectFiles } from '../../../core/compose/resolve/projectReader.ts'
+import { resolveProject } from '../../../core/compose/resolve/resolveProject.ts'
 import { digestComposeFiles } from './readRepository.ts'
 import { parseComposeRoot } from './referencedFiles.ts'
 
@@ -27,10 +31,13 @@ const DECLARATIONS = ['volumes', 'configs', 'secrets', 'networks']
  * If another version translated the deployed files, their differences from `base` may be that version's mistakes.
  * @param composeDigest the digest of the deployed translation before any edits
  */
-export function alignTranslations({ ours, base, theirs }: Sides, composeDigest: string): Aligned {
-  const [deployedRecord, record] = [readProjectRecord(ours), readProjectRecord(theirs)]
+export function alignTranslations({ ours: deployed, base, theirs }: Sides, composeDigest: string): Aligned {
+  const [deployedRecord, record] = [readProjectRecord(deployed), readProjectRecord(theirs)]
   const unclear = new Map<string, readonly string[]>()
-  if (base === null || deployedRecord === null || record === null) return { ours, base, unclear }
+  if (deployedRecord === null || record === null) return { ours: deployed, base, unclear }
+  const isSameTranslator = deployedRecord.translator === record.translator
+  const ours = isSameTranslator ? deployed : toOneFile(deployed)
+  if (base === null) return { ours, base, unclear }
   const recordRoot = mapIn(parse(theirs, theirs.compose[0] ?? ''), PROJECT_KEY)
   // Users may edit the record's `builds`. Its other fields are generated, so take them from the new translation.
   const withRecord = (source: StackSource) =>
@@ -40,11 +47,12 @@ export function alignTranslations({ ours, base, theirs }: Sides, composeDigest: 
       const described = recordRoot.items.filter(({ key }) => keyOf(key) !== 'builds')
       own.items = [...described, ...[pairOf(own, 'builds') ?? []].flat()]
     })
-  if (deployedRecord.translator === record.translator)
-    return { ours: withRecord(ours), base: withRecord(base), unclear }
+  if (isSameTranslator) return { ours: withRecord(ours), base: withRecord(base), unclear }
 
-  const unversioned = editComposeFiles(ours, (root, path) => dropVersionedNames(root, parse(base, path)))
-  if (digestComposeFiles(unversioned) === composeDigest) {
+  const withoutVersions = (source: StackSource) =>
+    editComposeFiles(source, (root, path) => dropVersionedNames(root, parse(base, path)))
+  const unversioned = withoutVersions(ours)
+  if (digestComposeFiles(withoutVersions(deployed)) === composeDigest) {
     const others = base.files.filter(({ path }) => !ours.compose.includes(path))
     const files = [...others, ...unversioned.files.filter(({ path }) => ours.compose.includes(path))]
     return { ours, base: { ...base, files }, unclear }
@@ -80,6 +88,20 @@ export function alignTranslations({ ours, base, theirs }: Sides, composeDigest: 
     }
   })
   return { ours: withRecord(ours), base: withRecord(alignedBase), unclear }
+}
+
+/** Version 0.3 translated each of a project's files separately. */
+function toOneFile(source: StackSource): StackSource {
+  const files = ProjectFiles.of(source)
+  const first = files.parse(source.compose[0] ?? '')
+  if (first === undefined) return source
+  const text = formatProject(first, resolveProject(files, source.compose, variablesOf(source).lookup).root)
+  const others = source.files.filter(({ path }) => !source.compose.includes(path))
+  return {
+    ...source,
+    compose: [first.path],
+    files: [{ path: first.path, text, encoding: 'utf8' }, ...others],
+  }
 }
 
 /** A deploy gives a config or secret a versioned name when its file changes. */

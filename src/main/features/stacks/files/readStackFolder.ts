@@ -7,25 +7,28 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
 import { OVERRIDE_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
-import { variablesOf } from '../../../core/compose/load/loadFiles.ts'
 import { expandPath, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX } from '../../../core/git/gitIndex.ts'
-import { findBuildFiles, findReferencedFiles } from './referencedFiles.ts'
+import { readReferencedFiles, yamlExtension } from './readReferencedFiles.ts'
 import { invalidPathError, MAX_FILES, StackFileReader } from './stackFileReader.ts'
 
 const composeNames = [
   'compose.yaml',
   'compose.yml',
-  'docker-compose.yaml',
   'docker-compose.yml',
+  'docker-compose.yaml',
   'docker-stack.yaml',
   'docker-stack.yml',
   'stack.yaml',
   'stack.yml',
 ]
-/** Only YAML files are accepted as Compose files, so that an import cannot be pointed at an arbitrary file. */
-const yamlExtension = /\.(ya?ml)$/i
+const overrideNames = [
+  'compose.override.yml',
+  'compose.override.yaml',
+  'docker-compose.override.yml',
+  'docker-compose.override.yaml',
+]
 const MAX_SUGGESTED_FILES = 12
 
 /**
@@ -88,15 +91,16 @@ export async function readComposeFiles(
 
 async function readSource(reader: StackFileReader, compose: string[], env: StackSource['env']) {
   for (const each of compose) await reader.readRequired(each)
-  await readReferencedFiles(compose, reader, env)
+  await readReferencedFiles(compose, reader, env, reader.folder)
   const toSource = (): StackSource => ({ ...reader.contents(), compose, env: {}, profiles: [] })
   // Most large folders hold code or data that a deploy does not send, so a trial translation tells which to read.
   for (const way of compose.length > 1 ? ['out', 'in'] : ['out']) {
     if (!reader.hasUnreadFolders()) break
-    const asProject = { origin: 'files', isLocal: false } as const
     const source = { ...toSource(), profiles: ['*'] }
-    const { unread = [] } = adaptStack(source, 'stack', { [OVERRIDE_CHOICE]: { way } }, env, [], {
-      asProject,
+    const { unread = [] } = adaptStack(source, {
+      stack: 'stack',
+      choices: { [OVERRIDE_CHOICE]: { way } },
+      env,
     })
     for (const [path, which] of unread) await reader.readLargeFolder(path, which)
   }
@@ -106,62 +110,12 @@ async function readSource(reader: StackFileReader, compose: string[], env: Stack
 const notComposeError = (name: string): AppError =>
   invalidPathError(`${name} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
 
-export async function readReferencedFiles(
-  compose: readonly string[],
-  reader: Pick<StackFileReader, 'readOptional' | 'textOf'>,
-  env: StackSource['env'] = {},
-): Promise<void> {
-  await reader.readOptional('.env', 'compose')
-  const dotEnv = { path: '.env', text: reader.textOf('.env') ?? '', encoding: 'utf8' } as const
-  const { lookup, substitute } = variablesOf(
-    { files: [dotEnv], compose: [...compose], env, profiles: [] },
-    { variables: { PWD: '.' } },
-  )
-  const expand = (text: string): string => substitute(text, lookup).text
-  const queue = [...compose]
-  const seen = new Set<string>()
-  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    if (seen.has(next)) continue
-    seen.add(next)
-    const text = reader.textOf(next)
-    if (text === null) continue
-    // Paths in merged files are relative to the first file, and those in an included file to that file.
-    const directory = joinRelative(compose.includes(next) ? (compose[0] ?? '') : next, '..')
-    const { files, compose: includedFiles, mounts } = findReferencedFiles(text, expand)
-    for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
-    const merged = compose.includes(next) ? compose.flatMap((path) => reader.textOf(path) ?? []) : [text]
-    for (const each of findBuildFiles(merged, expand))
-      await reader.readOptional(joinRelative(directory, each), 'build')
-    for (const each of mounts) await reader.readOptional(joinRelative(directory, each) || '.', 'mount')
-    for (const each of includedFiles) {
-      const includedPath = joinRelative(directory, each)
-      if (yamlExtension.test(includedPath)) {
-        await reader.readOptional(includedPath, 'compose')
-        // An included Compose file may have its own .env file.
-        await reader.readOptional(joinRelative(includedPath, '../.env'), 'compose')
-        queue.push(includedPath)
-      }
-    }
-  }
-}
-
 /** Returns the files that Compose reads in a folder without `-f`, or nothing. */
 export function findDefaultFiles(names: readonly string[], candidates = composeNames.slice(0, 4)): string[] {
   const main = candidates.find((name) => names.includes(name))
-  return main === undefined
-    ? []
-    : [
-        main,
-        ...overridesOf(main)
-          .filter((name) => names.includes(name))
-          .slice(0, 1),
-      ]
+  const override = main?.includes('compose') ? overrideNames.find((name) => names.includes(name)) : undefined
+  return [main, override].filter((name) => name !== undefined)
 }
-
-const overridesOf = (main: string): string[] =>
-  /^(docker-)?compose\.ya?ml$/.test(main)
-    ? ['.override.yaml', '.override.yml'].map((suffix) => main.replace(/\.ya?ml$/, suffix))
-    : []
 
 /**
  * Returns the first Compose file with a standard name, plus its override file. If no file has a standard
@@ -217,15 +171,4 @@ async function composeFileNotFoundError(directory: string, root: string): Promis
     field: 'path',
     details: { choices },
   })
-}
-
-/** The result may start with `..`. `readOptional` later checks that the path stays inside the root folder. */
-function joinRelative(directory: string, path: string): string {
-  const parts = directory === '' ? [] : directory.split('/')
-  for (const part of path.split('/')) {
-    if (part === '' || part === '.') continue
-    if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
-    else parts.push(part)
-  }
-  return parts.join('/')
 }

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
-import { getPath, isRecord, recordOf, textOf } from '../../../../shared/util/json.ts'
+import { getPath, isRecord, textOf } from '../../../../shared/util/json.ts'
 
 export interface ReferencedFiles {
   /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */
@@ -17,19 +17,24 @@ export interface ReferencedFiles {
 /** Substitutes the variables in a text. */
 type Expand = (text: string) => string
 
-/**
- * Returns paths as written. Skips absolute paths and paths that contain variables other than PWD. Never throws.
- * @param expand applies to the sources of mounts
- */
-export function findReferencedFiles(text: string, expand: Expand = String): ReferencedFiles {
+/** Returns the relative paths in one file, as written. Skips paths with variables other than PWD. Never throws. */
+export function findReferencedFiles(text: string): ReferencedFiles {
+  const found = findReferences(parseComposeRoot(text.replaceAll(/\$(?:\{PWD\}|PWD\b)/g, '.')), String)
+  const isKnown = (path: string) => !path.includes('$') && !isAbsoluteLocalPath(path)
+  return {
+    files: found.files.filter(isKnown),
+    compose: found.compose.filter(isKnown),
+    mounts: found.mounts.filter(isKnown),
+  }
+}
+
+export function findReferences(root: Record<string, unknown>, expand: Expand): ReferencedFiles {
   const files = new Set<string>()
   const compose = new Set<string>()
   const mounts = new Set<string>()
-  const root = parseComposeRoot(text.replaceAll(/\$(?:\{PWD\}|PWD\b)/g, '.'))
   const add = (to: Set<string>, value: unknown): void => {
-    if (typeof value !== 'string' || value === '' || value.includes('$') || value.includes('\0')) return
-    if (isAbsoluteLocalPath(value) || value.startsWith('~')) return
-    to.add(to === mounts ? normalizeMountSource(value) : value)
+    const path = to === mounts ? normalizeMountSource(textOf(value)) : expand(textOf(value))
+    if (path !== '' && !/^~|\0/.test(path) && !(to === mounts && isAbsoluteLocalPath(path))) to.add(path)
   }
   const addPaths = (to: Set<string>, value: unknown): void => {
     for (const each of toArray(value)) add(to, isRecord(each) ? each['path'] : each)
@@ -51,26 +56,21 @@ export function findReferencedFiles(text: string, expand: Expand = String): Refe
     if (isRecord(service['credential_spec'])) add(files, service['credential_spec']['file'])
     for (const mount of toArray(service['volumes'])) {
       if (typeof mount === 'string') {
-        const source = expand(mount).split(':', 1)[0] ?? ''
-        if (mount.includes(':') && source.startsWith('.')) add(mounts, source)
-      } else if (isRecord(mount) && mount['type'] === 'bind') add(mounts, expand(textOf(mount['source'])))
+        const [source = '', target] = expand(mount).split(':')
+        if (target !== undefined && source.startsWith('.')) add(mounts, source)
+      } else if (isRecord(mount) && expand(textOf(mount['type'])) === 'bind')
+        add(mounts, expand(textOf(mount['source'])))
     }
   }
   return { files: [...files], compose: [...compose], mounts: [...mounts] }
 }
 
-/**
- * Returns the Dockerfiles and ignore files, which show what the built images contain.
- * @param texts files that are merged, in order
- */
-export function findBuildFiles(texts: readonly string[], expand: Expand): string[] {
-  const builds = new Map<string, Record<string, unknown>>()
-  for (const text of texts)
-    for (const [name, service] of Object.entries(recordOf(parseComposeRoot(text)['services']))) {
-      const build = getPath(service, 'build')
-      if (build) builds.set(name, { ...builds.get(name), ...(isRecord(build) ? build : { context: build }) })
-    }
-  return [...builds.values()].flatMap((build) => {
+/** Returns the Dockerfiles and ignore files, which show what the built images contain. */
+export function findBuildFiles(root: Record<string, unknown>, expand: Expand): string[] {
+  return values(root['services']).flatMap((service) => {
+    const written = getPath(service, 'build')
+    if (!written) return []
+    const build = isRecord(written) ? written : { context: written }
     const [context, dockerfile] = [textOf(build['context']), textOf(build['dockerfile']) || 'Dockerfile']
     return [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore']
       .map((name) => posix.join(expand(context), expand(name)))
@@ -82,7 +82,7 @@ export function findBuildFiles(texts: readonly string[], expand: Expand): string
 export function parseComposeRoot(text: string): Record<string, unknown> {
   try {
     const { document } = parseYamlDocument(text.replace(/\r(?!\n)/g, '\n'), { typed: true })
-    const value: unknown = document.toJS({ maxAliasCount: 1000 })
+    const value: unknown = document.toJS({ maxAliasCount: 10_000 })
     return isRecord(value) ? value : {}
   } catch {
     return {}

@@ -1,6 +1,6 @@
 // Collects a stack's files from a local folder, within the size limits.
 import { open, readFile, stat } from 'node:fs/promises'
-import { join, posix } from 'node:path'
+import { posix, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import type { MountListing, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
@@ -19,7 +19,7 @@ const SMALL_MOUNT = { files: 50, bytes: 1000 * 1024 }
 const MAX_LISTED_FILES = 1000
 
 export class StackFileReader {
-  readonly #folder: string
+  readonly folder: string
   readonly #root: string
   readonly #index: GitIndex
   readonly #signal: AbortSignal
@@ -29,7 +29,7 @@ export class StackFileReader {
   #bytes = 0
 
   constructor(folder: string, root: string, index: GitIndex, signal: AbortSignal) {
-    this.#folder = folder
+    this.folder = folder
     this.#root = root
     this.#index = index
     this.#signal = signal
@@ -54,16 +54,15 @@ export class StackFileReader {
     }
   }
 
-  textOf(path: string): string | null {
-    const file = this.#files.get(path)
-    return file === undefined || file.encoding !== 'utf8' ? null : file.text
+  get(path: string): StackFile | undefined {
+    return this.#files.get(path)
   }
 
   async readRequired(path: string): Promise<void> {
     await this.readOptional(path, 'compose')
     if (!this.#files.has(path))
       throw invalidPathError(
-        `${path} in ${this.#folder} cannot be read.`,
+        `${path} in ${this.folder} cannot be read.`,
         'Check its permissions, or choose another file.',
       )
   }
@@ -76,7 +75,7 @@ export class StackFileReader {
   async readOptional(path: string, role: 'compose' | 'file' | 'build' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
     if ((role === 'mount' ? this.#mounts : this.#files).has(path)) return
-    const fullPath = await resolveLinks(join(this.#folder, path), this.#index)
+    const fullPath = await resolveLinks(resolve(this.folder, path), this.#index)
     if (fullPath === null) return
     if (!isInsideFolder(this.#root, fullPath)) {
       if (role !== 'compose') return
@@ -134,7 +133,7 @@ export class StackFileReader {
   async #read(path: string, fullPath: string): Promise<void> {
     const file = await open(fullPath, 'r').catch((cause: unknown) => {
       throw invalidPathError(
-        `${path} in ${this.#folder} cannot be read.`,
+        `${path} in ${this.folder} cannot be read.`,
         'Check the file’s permissions.',
         cause,
       )

@@ -43,7 +43,7 @@ const shop = {
   'docker-compose.yml': `services:
   web:
     image: nginx
-    env_file: [web.env, \${MISSING}/x.env]
+    env_file: [web.env, "\${MISSING}/x.env"]
     volumes: ["./conf:/etc/conf:ro", "/etc/passwd:/x", "./big.bin:/big"]
     build: ./app
     extends: { file: common/base.yml, service: base }
@@ -68,6 +68,20 @@ const paths = (source: { files: readonly { path: string }[] }): string[] =>
   source.files.map(({ path }) => path).sort()
 
 describe('importing a folder', () => {
+  it('reads the references of a file with a syntax error', async () => {
+    const text = shop['docker-compose.yml'].replace('image: nginx', 'image: [a{b]')
+    const source = await readStackFolder(folderWith({ ...shop, 'docker-compose.yml': text }), signal)
+    expect(paths(source)).toEqual(expect.arrayContaining(['web.env', 'conf/nested/x.conf']))
+  })
+
+  it('reads the mounts of a file with thousands of aliases', async () => {
+    const services = Array.from({ length: 1500 }, (_, index) => `  s${index}: *app\n`).join('')
+    const text = `x-app: &app { image: a, volumes: ["./a.conf:/a.conf"] }\nservices:\n${services}`
+    expect(
+      paths(await readStackFolder(folderWith({ 'compose.yml': text, 'a.conf': 'a' }), signal)),
+    ).toContain('a.conf')
+  })
+
   it('reads only the Compose files and the files they reference', async () => {
     const source = await readStackFolder(folderWith(shop), signal)
     expect(source.compose).toEqual(['docker-compose.yml', 'docker-compose.override.yml'])

@@ -2,13 +2,12 @@
 import { isScalar, type YAMLMap } from 'yaml'
 import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
-import type { RunningProject } from '../../../../shared/model/swarm/runningProject.ts'
-import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dropKey, mapIn, seqIn } from '../../../../shared/yaml/yamlNodes.ts'
 import { adaptStack, type AdaptResult } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
+import type { AdaptOptions } from '../../../core/compose/adaptToSwarm/ruleContext.ts'
 import { withoutBuildNames } from '../build/nameBuilds.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
@@ -16,25 +15,8 @@ import { digestComposeFiles, type GitSource } from './readRepository.ts'
 import { parseComposeRoot } from './referencedFiles.ts'
 import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 
-interface TranslateOptions {
-  readonly stack: string
-  readonly choices: AdaptChoices
-  /** All variables, including those that the source inherits. */
-  readonly env: StackSource['env']
-  readonly shares: readonly ShareProfile[]
-  readonly isLocal: boolean
-  readonly project?: RunningProject | undefined
-  /** The files of the stack's last revision. */
-  readonly deployed?: StackSource | undefined
-}
-
-export function translateProject(
-  source: StackSource,
-  { stack, choices, env, shares, isLocal, project, deployed }: TranslateOptions,
-): AdaptResult {
-  const origin = project ? 'conversion' : source.git ? 'git' : source.origin ? 'folder' : 'files'
-  const options = { project, deployed, asProject: { origin, isLocal } } as const
-  const { unread: _, ...result } = adaptStack(source, stack, choices, env, shares, options)
+export function translateProject(source: StackSource, options: AdaptOptions): AdaptResult {
+  const { unread: _, ...result } = adaptStack(source, options)
   if (source.git === undefined) return result
   // Otherwise, the translation would count as an edit once the commit no longer exists.
   const git = { ...source.git, composeDigest: digestComposeFiles(result.source) }

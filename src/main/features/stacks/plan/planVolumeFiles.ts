@@ -78,7 +78,7 @@ export function planVolumeFiles(
     if (first === undefined) return { item, findings: [], fills: [] }
     const { folder, options } = first
     const record = readProjectRecord(source)
-    const compose = [...source.compose, ...(record?.files ?? [])]
+    const compose = [...source.compose, ...(record?.files ?? []), ...(record?.included ?? [])]
     const { files, listing } = readMountedFiles({ ...source, compose }, folder)
     const eligible = mounts.map(({ service }) => findEligibleNodes(service.name, service.spec, nodes))
     const volume = {

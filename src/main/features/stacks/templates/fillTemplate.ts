@@ -8,13 +8,13 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { TemplateAnswers } from '../../../../shared/model/apps/template.ts'
-import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { digestOf, type Site, type Template } from './template.ts'
 import { withDatabaseDnsrr } from './databaseEndpoints.ts'
 import { withLogLimits } from './logLimits.ts'
 import { pickReachableAddress, toUrlHost } from '../../../../shared/network/reachableAddress.ts'
 import { pinTemplate } from '../storageNode/pinStack.ts'
 import { orderSiteNodes } from './siteNodes.ts'
+import { translateTemplate } from './translateTemplate.ts'
 
 export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
@@ -73,8 +73,9 @@ export async function fillTemplate(
     { answers, previousValues, address: reachable ? toUrlHost(reachable) : '', freePort },
     signal,
   )
+  // A built-in template is a stack file.
   const adapted = pinTemplate(
-    adaptStack(rendered.source, stack, {}, rendered.source.env, [], { keepsDatabasePorts: true }).source,
+    entry.catalogue === '' ? rendered.source : translateTemplate(rendered, stack, previousCompose),
     stack,
     answers.node,
   )

@@ -34,15 +34,15 @@ const project: RunningProject = {
     { ...container, name: 'seed', image: 'seed:1', exactImage: 'seed:1', hasFinished: true },
   ],
 }
-const converted = adaptStack(sourceOf({ 'compose.yml': compose() }), 'home', {}, {}, [], {
-  project,
-  asProject: { origin: 'conversion', isLocal: false },
+const converted = adaptStack(sourceOf({ 'compose.yml': compose() }), {
+  stack: 'home',
+  conversion: project,
 }).source
 
 const up = (deployed: StackSource | undefined, text = compose()) =>
-  adaptStack(sourceOf({ 'compose.yml': text, Dockerfile: 'FROM python\nCOPY . /code' }), 'home', {}, {}, [], {
+  adaptStack(sourceOf({ 'compose.yml': text, Dockerfile: 'FROM python\nCOPY . /code' }), {
+    stack: 'home',
     deployed,
-    asProject: { origin: 'folder', isLocal: false },
   }).source
 
 const readServices = (source: StackSource) =>

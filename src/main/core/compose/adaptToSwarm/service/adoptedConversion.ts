@@ -1,19 +1,19 @@
 // If a project takes over a converted stack, keeps what the conversion added for the stack's neighbors.
-import { mapIn, plainOf, textsOf, valueOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { plainOf, valueOf } from '../../../../../shared/yaml/yamlNodes.ts'
 import { findPin } from '../deployedProject.ts'
-import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
-import { addAlias, isOnNodeNetwork, networksOf } from './networking.ts'
+import { addAlias, aliasesOf, isOnNodeNetwork } from './networking.ts'
 import { addConstraint } from './placement.ts'
 import { convertedDefinitionsOf } from './runningProject.ts'
 
 const TRAEFIK_PORT_LABEL = /^traefik\..*\.loadbalancer\.server\.port$/
 
-/** Call it once for each service, before the other rules. The project's own settings win. */
+/** Must run before the other rules. The project's own settings win. */
 export function keepConversion(context: RuleContext): void {
   const before = convertedDefinitionsOf(context)
   if (before.length === 0) return
-  const own = definitionsOf(context).map(({ node }) => node)
+  const own = [context.node]
   const keeps = (key: string, idSuffix: string, title: string): boolean =>
     context.propose({
       key,
@@ -31,14 +31,11 @@ export function keepConversion(context: RuleContext): void {
   )
     addConstraint(context.node, pin)
 
-  const aliases = before.flatMap((node) =>
-    networksOf(node).flatMap((name) => textsOf(valueOf(mapIn(node, 'networks', name), 'aliases'))),
-  )
   // Compose names a container PROJECT-SERVICE-NUMBER.
-  for (const alias of new Set(aliases))
+  for (const alias of new Set(before.flatMap(aliasesOf)))
     if (
       alias.replace(/[-_]\d+$/, '#').endsWith(`${context.service}#`) &&
-      !definitionsOf(context).some(isOnNodeNetwork) &&
+      !isOnNodeNetwork(context) &&
       keeps('networks', `aliases.${alias}`, `The network alias ${alias} stays`)
     )
       addAlias(context, alias)

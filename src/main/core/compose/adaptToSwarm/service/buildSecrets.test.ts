@@ -5,8 +5,7 @@ import { resolveBuilds } from '../../resolveBuilds.ts'
 import { adaptStack } from '../adaptStack.ts'
 
 function translate(files: Record<string, string>, env: Record<string, string> = {}) {
-  const asProject = { origin: 'folder', isLocal: false } as const
-  const { source } = adaptStack({ ...sourceOf(files), env }, 'shop', {}, env, [], { asProject })
+  const { source } = adaptStack({ ...sourceOf(files), env }, { stack: 'shop' })
   return { ...loadStack(source), source, secrets: resolveBuilds(source).get('web')?.secrets }
 }
 

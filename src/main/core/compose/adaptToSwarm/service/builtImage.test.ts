@@ -6,9 +6,7 @@ import { adaptStack } from '../adaptStack.ts'
 function translate(dockerfile: string, settings = '') {
   const text = `services: { db: { build: { context: db, args: [VERSION] }, ${settings} } }`
   const project = sourceOf({ 'compose.yml': text, 'db/Dockerfile': dockerfile, '.env': 'VERSION=17' })
-  const { source } = adaptStack(project, 'shop', {}, {}, [], {
-    asProject: { origin: 'folder', isLocal: false },
-  })
+  const { source } = adaptStack(project, { stack: 'shop' })
   const { deploy, ports = [] } = loadStack(source).file?.services[0] ?? expect.fail('invalid files')
   return { base: deploy?.labels?.['swarmdeck.base-image'], mode: deploy?.endpoint_mode, ports: ports.length }
 }

@@ -6,7 +6,7 @@ import { ensureMap, seqIn } from '../../../../../shared/yaml/yamlNodes.ts'
 import { readDockerignore } from '../../dockerignore.ts'
 import { readDockerfileStages, type DockerfileStages } from '../../dockerfileStages.ts'
 import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'
-import { definitionsOf, expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment } from './assignments.ts'
 import { parseMount } from './parseMount.ts'
 
@@ -41,10 +41,11 @@ export function readIgnoreRules(context: RuleContext): (path: string) => boolean
 
 /** Returns the database's image that the service is built from. A conversion keeps the image that is running. */
 export function findBuiltDatabase(context: RuleContext): string | undefined {
-  const { baseImage: image = '', hasOwnCommand } = (context.stack.project ? null : readStages(context)) ?? {}
+  const { baseImage: image = '', hasOwnCommand } =
+    (context.stack.conversion ? null : readStages(context)) ?? {}
   // With its own command and nowhere to keep data, the service only uses the image's tools.
-  const hasWritableMount = definitionsOf(context).some(({ node }) =>
-    seqIn(node, 'volumes')?.items.some((item) => parseMount(context, item)?.readOnly !== true),
+  const hasWritableMount = seqIn(context.node, 'volumes')?.items.some(
+    (item) => parseMount(context, item)?.readOnly !== true,
   )
   const isDatabase = !image.includes('$') && isDatabaseImage({ image, labels: {} })
   return isDatabase && (!hasOwnCommand || hasWritableMount) ? image : undefined

@@ -26,8 +26,7 @@ function translate(
       Object.entries(listings).map(([path, each]) => [path, { ...defaults, ...each }]),
     ),
   }
-  const asProject = { origin: 'folder', isLocal: false } as const
-  const { source, adaptations } = adaptStack(project, 'shop', choices, {}, [], { asProject, deployed })
+  const { source, adaptations } = adaptStack(project, { stack: 'shop', choices, deployed })
   const { file } = loadStack(source)
   const record = readProjectRecord(source) ?? expect.fail('no record')
   const mounts = (file?.services ?? []).map(({ name, volumes = [], configs = [] }) => [

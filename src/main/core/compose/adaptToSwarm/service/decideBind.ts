@@ -18,14 +18,12 @@ export interface BindDecision {
 
 export function decideBind(bind: RelativeBind): BindDecision {
   const { context, projectPath, listing } = bind
-  const { asProject, binds, mounted, runOnce, choices } = context.stack
+  const { binds, mounted, runOnce, choices } = context.stack
   const all = binds.get(projectPath) ?? []
   const isForMigrations =
-    asProject !== undefined &&
     bind.hasTrackedContent &&
     all.every((each) => runOnce.has(each.context.service ?? '') && !hasDatabaseFile(each))
-  const isCopy =
-    asProject !== undefined && hasFiles(bind) && (isForMigrations || all.every(({ readOnly }) => readOnly))
+  const isCopy = hasFiles(bind) && (isForMigrations || all.every(({ readOnly }) => readOnly))
   if (bind.localPath !== null) {
     const isConfig = bind.isOneFile && !bind.hasCodeName && bind.isOnlyRead && canUseConfigs(bind)
     return { way: isConfig ? 'configs' : 'bind', isCopy }
@@ -62,17 +60,14 @@ const canUseConfigs = ({ context, files, listing }: RelativeBind): boolean =>
   listing.read === 'all' && canStoreInSwarm(context, files)
 
 function becomesConfigs(bind: RelativeBind): boolean {
-  const { context, path, files, isOneFile, listing } = bind
+  const { path, files, isOneFile, listing } = bind
   if (!canUseConfigs(bind)) return false
   if (bind.readOnly) return true
   // No node has a project's file, so a read-only copy is better than none.
   if (isOneFile)
     return (
       bind.isOnlyRead ||
-      (context.stack.asProject !== undefined &&
-        files[0]?.encoding === 'utf8' &&
-        !writableFilePattern.test(path) &&
-        !isDatabaseFile(path))
+      (files[0]?.encoding === 'utf8' && !writableFilePattern.test(path) && !isDatabaseFile(path))
     )
   const hasContent = [...listing.tracked, ...listing.untracked].some((each) => !isPlaceholder(each))
   return bind.isOnlyRead && hasContent && !userFilesPattern.test(path) && !isBesideCode(bind)

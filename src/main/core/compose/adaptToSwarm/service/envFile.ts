@@ -134,7 +134,7 @@ function warnMultiline(context: RuleContext, message: string): void {
     message,
     hint: 'Use a secret, or set the value in the service’s environment section.',
     path: `${context.path}.env_file`,
-    place: context.file.locate(pairOf(context.node, 'env_file')?.key),
+    place: context.stack.locate(pairOf(context.node, 'env_file')?.key),
   })
 }
 

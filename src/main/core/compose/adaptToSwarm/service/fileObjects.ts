@@ -14,9 +14,8 @@ import {
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { nameFromPath, uniqueName } from '../generatedNames.ts'
-import { toProjectPath } from '../referencedFiles.ts'
-import { foldersOf, rebasePath } from '../relativePaths.ts'
-import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { fromProjectPath, toProjectPath } from '../referencedFiles.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 
 /** Swarm's size limits for one config or secret. */
 const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
@@ -59,17 +58,17 @@ export function describeFileObjects(files: readonly StackFile[]): string {
 
 /** Declares the file as a config or secret and mounts it at `target`. */
 export function mountAsFileObject(context: RuleContext, file: StackFile, target: string): void {
-  const { main, stack, asProject } = context.stack
+  const { root, name: stack } = context.stack
   const kind = kindOf(file)
-  const declarations = ensureMap(main, kind)
+  const declarations = ensureMap(root, kind)
   const fileName = file.path.slice(file.path.lastIndexOf('/') + 1)
   const existing = declarations.items.find(({ value }) => {
     const path = isMap(value) ? (textIn(value, 'file') ?? '') : ''
     return path.endsWith(fileName) && toProjectPath(context, path) === file.path
   })
-  const path = rebasePath(file.path, '', foldersOf(context)[1])
-  const key = nameFromPath(path).slice(asProject ? -Math.max(1, MAX_NAME_CHARS - stack.length) : 0)
-  const name = existing === undefined ? uniqueName(main, kind, key) : (textOf(existing.key) ?? '')
+  const path = fromProjectPath(context, file.path)
+  const key = nameFromPath(path).slice(-Math.max(1, MAX_NAME_CHARS - stack.length))
+  const name = existing === undefined ? uniqueName(root, kind, key) : (textOf(existing.key) ?? '')
   if (existing === undefined) setKey(declarations, name, mapping({ file: plainScalar(path) }))
   const reference = mapping({ source: plainScalar(name), target: plainScalar(target) })
   const {
@@ -95,8 +94,7 @@ function chooseAccess(
   file: StackFile,
   target: string,
 ): { uid?: string | undefined; gid?: string | undefined; mode?: string } {
-  const users = definitionsOf(context).flatMap(({ node }) => textIn(node, 'user') ?? [])
-  const user = expandVariables(context, users.at(-1) ?? '')
+  const user = expandVariables(context, textIn(context.node, 'user') ?? '')
   const [uid, gid] = /^[1-9]\d*(:\d+)?$/.test(user) ? user.split(':') : []
   if (uid !== undefined || OWNER_ONLY_FILE.test(target))
     return { uid, gid, mode: isScript(file) ? '0500' : '0400' }

@@ -1,7 +1,6 @@
 // Compose only marks a container as unhealthy, but Swarm stops it, and resolves its name only once it is healthy.
 import {
   ensureMap,
-  hasKey,
   mapping,
   seqIn,
   textIn,
@@ -13,7 +12,7 @@ import {
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { parseGoDuration } from '../../load/units.ts'
-import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { isOnNodeNetwork } from './networking.ts'
 import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 
@@ -24,12 +23,10 @@ const NS_PER_MINUTE = 60e9
 
 /** @param isAwaited true if a dependent waits for the check. Compose also fails a slow start in that case. */
 export function adaptHealthCheck(context: RuleContext, isAwaited: boolean): void {
-  const definitions = definitionsOf(context)
-  const owner = definitions.findLast(({ node }) => hasKey(node, 'healthcheck')) ?? context
   const read = (key: string) =>
-    textsOf(definitions.map(({ node }) => valueOf(mapIn(node, 'healthcheck'), key)).findLast(Boolean)).map(
-      (text) => expandVariables(context, text),
-    )
+    textsOf(valueOf(mapIn(context.node, 'healthcheck'), key)).map((text) => expandVariables(context, text))
+  // Unlike Compose, Docker rejects a disabled check that still has a command.
+  if (/^(true|yes|y|on)$/i.test(read('disable')[0] ?? '')) return dropPath(context, 'healthcheck', 'test')
   const checks = containersOf(context).flatMap(({ healthCheck }) => healthCheck ?? [])
   const [running] = checks
   // A project that takes over a conversion keeps its start period, which may be for the image's own check.
@@ -37,8 +34,8 @@ export function adaptHealthCheck(context: RuleContext, isAwaited: boolean): void
     (node) => textIn(mapIn(node, 'healthcheck'), 'start_period') === `${CONVERTED_START_PERIOD_MINUTES}m`,
   )
   const test = read('test').length > 0 ? read('test') : (running?.test ?? [])
-  if ((test.length === 0 && !wasExtended) || test[0] === 'NONE' || read('disable')[0] === 'true') return
-  if (checks.some(({ isFailing }) => isFailing)) return disableCheck(owner)
+  if ((test.length === 0 && !wasExtended) || test[0] === 'NONE') return
+  if (checks.some(({ isFailing }) => isFailing)) return disableCheck(context)
 
   const minutes = running || wasExtended ? CONVERTED_START_PERIOD_MINUTES : START_PERIOD_MINUTES
   const startPeriodNs = running?.startPeriodNs ?? parseGoDuration(read('start_period')[0] ?? '0s') ?? 0
@@ -47,9 +44,9 @@ export function adaptHealthCheck(context: RuleContext, isAwaited: boolean): void
       ? startPeriodNs < minutes * NS_PER_MINUTE
       : !isAwaited && read('start_period').length === 0
   const title = `The health check gets a start period of ${minutes}m`
-  if (isTooShort && propose(owner, 'start_period', title, 'Swarm stops a task that starts too slowly.'))
-    setKey(ensureMap(owner.node, 'healthcheck'), 'start_period', plainScalar(`${minutes}m`))
-  if (!definitions.some(isOnNodeNetwork)) resolveOwnNames(owner, test)
+  if (isTooShort && propose(context, 'start_period', title, 'Swarm stops a task that starts too slowly.'))
+    setKey(ensureMap(context.node, 'healthcheck'), 'start_period', plainScalar(`${minutes}m`))
+  if (!isOnNodeNetwork(context)) resolveOwnNames(context, test)
 }
 
 const propose = (context: RuleContext, key: string, title: string, reason: string): boolean =>
@@ -64,19 +61,12 @@ function disableCheck(context: RuleContext): void {
     switchable: false,
     report: () => ['warning', 'healthCheckDisabled'],
   })
-  dropEverywhere(context, 'healthcheck')
   setKey(context.node, 'healthcheck', mapping({ disable: plainScalar('true') }))
 }
 
 function resolveOwnNames(context: RuleContext, test: readonly string[]): void {
   const containers = containersOf(context)
-  const read = (key: string) =>
-    expandVariables(
-      context,
-      definitionsOf(context)
-        .flatMap(({ node }) => textIn(node, key) ?? [])
-        .at(-1) ?? '',
-    )
+  const read = (key: string) => expandVariables(context, textIn(context.node, key) ?? '')
   // The first word after CMD is the program, which often has the service's name.
   const words = test
     .join(' ')

@@ -67,7 +67,7 @@ export function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
     {
       ...stack.source,
       files: [...stack.files.values()],
-      compose: [...stack.source.compose, ...stack.compose],
+      compose: stack.compose,
     },
     projectPath,
   )
@@ -160,7 +160,7 @@ export const copiesLocalFiles = ({ context, inBuild, listing }: RelativeBind): b
 
 function findLocalPath({ stack }: RuleContext, path: string, projectPath: string): string | null {
   const { origin } = stack.source
-  if (!stack.asProject?.isLocal || stack.asProject.origin !== 'folder' || origin === undefined) return null
+  if (!stack.isLocal || stack.origin !== 'folder' || origin === undefined) return null
   if (hasDriveLetter(path)) return path
   const [base, relative] = path.startsWith('~')
     ? [origin.home, `.${path.slice(1)}`]

@@ -15,7 +15,8 @@ import {
 import type { DeployedProject } from '../deployedProject.ts'
 import { findChoice } from '../ruleContext.ts'
 import type { RelativeBind } from './inspectBind.ts'
-import { splitMount, targetOf } from './parseMount.ts'
+import { splitMount } from '../../resolve/shortSyntax.ts'
+import { targetOf } from './parseMount.ts'
 
 export interface KeptMount {
   /** The option that stands for this mount, and its text. */
@@ -62,14 +63,16 @@ function hasSameSource(bind: RelativeBind, source: string, deployed: DeployedPro
   const { context, cleanTarget, projectPath } = bind
   const { origin, translator, sources } = deployed.record
   if (origin === 'conversion') return source.startsWith('/')
-  if (translator > 0) return sources[context.service ?? '']?.[cleanTarget] === projectPath
+  // Earlier versions left an included file's folder out of a path with a variable.
+  const isSame = (path = '') => path === projectPath || (translator < 2 && projectPath.endsWith(`/${path}`))
+  if (translator > 0) return isSame(sources[context.service ?? '']?.[cleanTarget])
   // Version 0.3 did not record which folder a mount came from, so compare the host path or the volume's label.
   // A volume that was restored or moved to a share lacks that label, but has a name or driver options.
   if (source.startsWith('/')) return source.endsWith(`/${projectPath.replace(/^[./~]+/, '')}`)
   const folder = deployed.folderOf(source)
   return folder === null
     ? ['name', 'external', 'driver_opts'].some((key) => hasKey(deployed.volume(source), key))
-    : folder === projectPath
+    : isSame(folder)
 }
 
 /** Returns the entry for `volumes`. The kept mount may be that of another service. */
@@ -77,9 +80,9 @@ export function reuseMount(
   { context, target, readOnly }: RelativeBind,
   { source, item }: KeptMount,
 ): unknown {
-  const { main, deployed } = context.stack
-  if (!source.startsWith('/') && !hasKey(mapIn(main, 'volumes'), source))
-    setKey(ensureMap(main, 'volumes'), source, deployed?.volume(source) ?? new YAMLMap())
+  const { root, deployed } = context.stack
+  if (!source.startsWith('/') && !hasKey(mapIn(root, 'volumes'), source))
+    setKey(ensureMap(root, 'volumes'), source, deployed?.volume(source) ?? new YAMLMap())
   const copy = isMap(item) ? item.clone() : null
   if (isMap(copy)) {
     setKey(copy, 'target', plainScalar(target))

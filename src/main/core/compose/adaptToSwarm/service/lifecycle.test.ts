@@ -18,8 +18,7 @@ it('adds no restart policy unless the user chooses to run the service once', () 
   expect(policies(adapt(text, { [id]: { way: 'once' } }))).toEqual(['on-failure', 'any'])
 })
 
-it('does not ask about restarts for jobs or Swarm-compatible files', () => {
-  expect(adapt('services: { web: { image: web } }\n').adaptations).toEqual([])
+it('does not ask about restarts for jobs', () => {
   const job = 'services: { web: { image: web, init: true, expose: [1], deploy: { mode: replicated-job } } }\n'
   expect(adapt(job).adaptations.map(({ effect }) => effect)).not.toContain('asked')
 })

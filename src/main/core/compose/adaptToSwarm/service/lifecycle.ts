@@ -1,5 +1,5 @@
 // Adapts start order, restart policy and replica count.
-import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,
@@ -15,7 +15,6 @@ import { keepRunningSettings } from './runningSettings.ts'
 import { readDependencies } from './startOrder.ts'
 
 export function adaptLifecycle(context: RuleContext): void {
-  adaptDependsOn(context)
   adaptRestart(context)
   adaptRestartCondition(context)
   adaptScale(context)
@@ -29,19 +28,6 @@ export function adaptLifecycle(context: RuleContext): void {
 export function recordOneOffServices(context: RuleContext): void {
   for (const { service, condition } of readDependencies(context))
     if (condition === 'completed') context.stack.runOnce.add(service)
-}
-
-/** A project's dependencies have already become labels. */
-function adaptDependsOn(context: RuleContext): void {
-  if (!hasKey(context.node, 'depends_on')) return
-  context.propose({
-    key: 'depends_on',
-    effect: 'dropped',
-    title: 'depends_on is dropped',
-    reason: 'Swarm starts all services at once and restarts tasks that fail.',
-    switchable: false,
-  })
-  dropKey(context.node, 'depends_on')
 }
 
 function adaptRestart(context: RuleContext): void {
@@ -91,16 +77,16 @@ function adaptRestartCondition(context: RuleContext): void {
 
 /**
  * Proposes a restart policy for a service that has none. Without a policy, Compose leaves an exited container
- * stopped, but Swarm restarts it. If several files define the service, only the first file gets the proposal.
+ * stopped, but Swarm restarts it.
  */
 export function proposeRestartPolicy(context: RuleContext): void {
-  const { node, service, stack, file } = context
-  if (definitionsOf(context)[0] !== context || definitionsOf(context).some(hasPolicy)) return
+  const { node, service, stack } = context
+  if (hasPolicy(context)) return
   const isOneOff = stack.runOnce.has(service ?? '')
   const mayBeSetup =
-    stack.asProject !== undefined &&
-    !definitionsOf(context).some((each) => hasKey(each.node, 'ports') || hasKey(each.node, 'healthcheck')) &&
-    definitionsOf(context).some((each) => hasKey(each.node, 'command') || hasKey(each.node, 'entrypoint'))
+    !hasKey(node, 'ports') &&
+    !hasKey(node, 'healthcheck') &&
+    (hasKey(node, 'command') || hasKey(node, 'entrypoint'))
   const hasFinished =
     containersOf(context).some((each) => each.hasFinished) ||
     convertedDefinitionsOf(context).some(
@@ -126,7 +112,7 @@ export function proposeRestartPolicy(context: RuleContext): void {
     way: isOneOff || hasFinished ? 'once' : 'keep',
     noOpOption: 'keep',
     // Use the last key's position, so that this proposal is listed after the service's other changes.
-    at: node.items.findLast(({ key }) => file.locate(key) !== null)?.key,
+    at: node.items.findLast(({ key }) => stack.locate(key) !== null)?.key,
   })
   if (way === 'once')
     setKey(ensureMap(node, 'deploy', 'restart_policy'), 'condition', plainScalar('on-failure'))

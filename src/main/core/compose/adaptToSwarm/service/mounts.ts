@@ -1,8 +1,9 @@
 // Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
 import { hash } from 'node:crypto'
-import { isSeq, type YAMLMap, isMap } from 'yaml'
+import { isScalar, isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
-import { expandVariables, type RuleContext, definitionsOf } from '../ruleContext.ts'
+import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,
@@ -19,9 +20,19 @@ import {
   plainOf,
   ensureMap,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { splitMount, targetOf, resolveMount } from './parseMount.ts'
+import { splitMount } from '../../resolve/shortSyntax.ts'
+import { targetOf, resolveMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 import { adaptRelativeBind, isProjectPath } from './relativeBind.ts'
+
+/** A variable can hold several parts of a mount, as in `${SITE:-./public:/www}`. */
+export function expandMounts(context: RuleContext): void {
+  for (const item of seqIn(context.node, 'volumes')?.items.filter(isScalar) ?? []) {
+    const expanded = expandPath(context, textOf(item) ?? '')
+    if (splitMount(expanded).length > splitMount(textOf(item) ?? '').length)
+      item.value = escapeDollars(expanded)
+  }
+}
 
 export function adaptMounts(context: RuleContext): void {
   adaptVolumeDriver(context)
@@ -113,7 +124,7 @@ function adaptVolumeDriver(context: RuleContext): void {
   for (const mount of mounts) {
     const name = typeof mount === 'string' ? (mount.split(':', 1)[0] ?? '') : ''
     if (!/^[A-Za-z0-9][\w.-]*$/.test(name) || !String(mount).includes(':')) continue
-    const volume = ensureMap(context.stack.main, 'volumes', name)
+    const volume = ensureMap(context.stack.root, 'volumes', name)
     if (!hasKey(volume, 'driver') && !hasKey(volume, 'external'))
       setKey(volume, 'driver', plainScalar(driver))
   }
@@ -128,10 +139,11 @@ function adaptDockerSocket(context: RuleContext): void {
     const mount = resolveMount(context, each)
     return mount !== null && isDockerSocket(mount.source)
   })
-  if (item === undefined || context.stack.project !== undefined) return
+  if (item === undefined || context.stack.conversion !== undefined) return
   const deploy = plainOf(valueOf(node, 'deploy'))
   if (JSON.stringify(deploy ?? '').includes('node.')) return
-  if (isGlobal(context)) return reportGlobalSocket(context, item)
+  if (expandVariables(context, textIn(mapIn(node, 'deploy'), 'mode') ?? '').startsWith('global'))
+    return reportGlobalSocket(context, item)
   const { on } = context.propose({
     key: 'deploy',
     idSuffix: 'deploy.placement',
@@ -145,12 +157,6 @@ function adaptDockerSocket(context: RuleContext): void {
   if (on) addConstraint(node, 'node.role == manager')
 }
 
-/** The last file that sets the mode wins. */
-function isGlobal(context: RuleContext): boolean {
-  const modes = definitionsOf(context).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'mode') ?? [])
-  return expandVariables(context, modes.at(-1) ?? '').startsWith('global')
-}
-
 /**
  * Adds a note for a global service that mounts the Docker socket. Mounting the socket normally constrains a
  * service to managers, but a global service is meant to monitor every node.
@@ -162,7 +168,7 @@ function reportGlobalSocket(context: RuleContext, item: unknown): void {
     message: `${context.service ?? ''} mounts docker.sock and runs on every node (global mode). Only managers can provide information about services and nodes.`,
     hint: 'If the service needs to list services or nodes, add the constraint “node.role == manager” under deploy.placement.',
     path: `${context.path}.volumes`,
-    place: context.file.locate(item),
+    place: context.stack.locate(item),
   })
 }
 
@@ -198,9 +204,6 @@ function adaptTmpfs(context: RuleContext): void {
     const text = textOf(item) ?? ''
     return text === '' ? [] : [parseTmpfs(context, text)]
   })
-  const needsVolume = (mount: TmpfsMount) =>
-    context.stack.asProject !== undefined && mount.unsupported.length > 0
-  const unsupported = [...new Set(mounts.flatMap((mount) => (needsVolume(mount) ? [] : mount.unsupported)))]
   const { on } = context.propose({
     key: 'tmpfs',
     effect: mounts.length === 0 ? 'dropped' : 'changed',
@@ -208,12 +211,17 @@ function adaptTmpfs(context: RuleContext): void {
       mounts.length === 0
         ? 'tmpfs is dropped because it has no path'
         : `The “tmpfs” key becomes a tmpfs mount at ${mounts.map(({ target }) => target).join(', ')}`,
-    reason: `Swarm ignores this key but supports tmpfs mounts under “volumes”.${unsupported.length > 0 ? ` Only the size can be set. Unsupported options are removed: ${unsupported.join(', ')}.` : ''}`,
+    reason: 'Swarm ignores this key but supports tmpfs mounts under “volumes”.',
   })
   if (!on) return
   dropKey(node, 'tmpfs')
   for (const mount of mounts)
-    addMount(node, mount.target, mount.bytes, needsVolume(mount) ? declareTmpfsVolume(context, mount) : null)
+    addMount(
+      node,
+      mount.target,
+      mount.bytes,
+      mount.unsupported.length > 0 ? declareTmpfsVolume(context, mount) : null,
+    )
 }
 
 /** Unlike a tmpfs mount, a tmpfs volume accepts options such as `exec` and `uid`. Returns the volume's key. */
@@ -225,7 +233,7 @@ function declareTmpfsVolume(
   // Docker never changes the options of an existing volume, so other options need another name.
   const key = `${service}_tmpfs_${hash('sha256', `${target}:${options}`).slice(0, 8)}`
   setKey(
-    ensureMap(stack.main, 'volumes', key),
+    ensureMap(stack.root, 'volumes', key),
     'driver_opts',
     mapping({ type: plainScalar('tmpfs'), device: plainScalar('tmpfs'), o: quoted(options) }),
   )

@@ -1,7 +1,8 @@
 // Adapts a service's networking: network mode, links, aliases and ports.
-import { isMap, isSeq, Scalar, YAMLMap } from 'yaml'
+import { isMap, isSeq, YAMLMap } from 'yaml'
+import { toMergeForm } from '../../resolve/mergeRules.ts'
 import { serviceNetworkKeySupport } from '../keySupport.ts'
-import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   hasKey,
@@ -36,14 +37,6 @@ function getNetworkMode(context: RuleContext): string {
   return mode === '' || mode.endsWith(':') ? written : mode
 }
 
-/** Records `network_mode: service:…` before the key is removed. */
-export function recordSharedNetwork(context: RuleContext): void {
-  const { service, stack } = context
-  const [, owner] = /^service:(.+)$/.exec(getNetworkMode(context)) ?? []
-  if (owner === undefined || service === null) return
-  stack.networkSharers.set(owner, new Set([...(stack.networkSharers.get(owner) ?? []), service]))
-}
-
 export function adaptNetworking(context: RuleContext): void {
   adaptNetworkMode(context)
   adaptLinks(context)
@@ -52,10 +45,6 @@ export function adaptNetworking(context: RuleContext): void {
   const networks = mapIn(context.node, 'networks')
   for (const pair of networks?.items ?? []) {
     if (!isMap(pair.value)) continue
-    for (const key of ['ipv4_address', 'ipv6_address']) {
-      const address = expandVariables(context, textIn(pair.value, key) ?? '')
-      if (address !== '') warnIfAddressUsed(context, address, pairOf(pair.value, key)?.key)
-    }
     dropUnsupportedKeys(context, serviceNetworkKeySupport, pair.value, `networks.${keyOf(pair.key)}`)
   }
   const ports = seqIn(context.node, 'ports')
@@ -67,19 +56,9 @@ export function adaptNetworking(context: RuleContext): void {
 }
 
 /** Warns if other services still refer to the static IP address that is being removed. */
-export function warnIfAddressUsed(
-  { stack, service, file, path }: RuleContext,
-  address: string,
-  at: unknown,
-): void {
-  const texts = stack.compose.map((each) => stack.files.get(each)?.text ?? '')
-  if (texts.join('\n').split(address).length <= 2) return
-  const usages = [...stack.services].flatMap(([name, definitions]) =>
-    name === service
-      ? []
-      : definitions.flatMap(({ node }) =>
-          findUsages(plainOf(node), address).map((usage) => `${name}.${usage}`),
-        ),
+export function warnIfAddressUsed({ stack, service, path }: RuleContext, address: string, at: unknown): void {
+  const usages = [...stack.services].flatMap(([name, { node }]) =>
+    name === service ? [] : findUsages(plainOf(node), address).map((usage) => `${name}.${usage}`),
   )
   if (usages.length === 0) return
   stack.problems.push({
@@ -88,7 +67,7 @@ export function warnIfAddressUsed(
     message: `${service ?? ''} no longer has the address ${address}, but that address is still used in ${usages.join(', ')}.`,
     hint: `Replace the address with ${service ?? 'the service name'}.`,
     path: `${path}.networks`,
-    place: file.locate(at),
+    place: stack.locate(at),
   })
 }
 
@@ -143,7 +122,7 @@ function adaptNetworkMode(context: RuleContext): void {
     if (way === 'overlay') return
     const name = `node_${mode}`
     setKey(node, 'networks', list([plainScalar(name)]))
-    const existing = ensureMap(context.stack.main, 'networks')
+    const existing = ensureMap(context.stack.root, 'networks')
     if (!hasKey(existing, name))
       setKey(existing, name, mapping({ external: plainScalar('true'), name: plainScalar(mode) }))
     if (mode === 'host' && hasKey(node, 'ports')) {
@@ -158,83 +137,13 @@ function adaptNetworkMode(context: RuleContext): void {
     }
     return
   }
-  const other = /^(service|container):(.+)$/.exec(mode)
-  if (other?.[1] === 'service' && isVpn(context, other[2] ?? ''))
-    return adaptVpnClient(context, key, other[2] ?? '')
   const { on } = context.propose({
     key,
-    effect: other === null ? 'dropped' : 'refused',
-    title:
-      other === null
-        ? `“network_mode: ${mode}” is dropped`
-        : `“network_mode: ${mode}” is removed because Swarm does not support it`,
-    reason:
-      other === null
-        ? 'Services join the stack’s overlay network by default.'
-        : 'Swarm tasks cannot share another container’s network namespace.',
-    hint:
-      other === null
-        ? ''
-        : `Connect to ${other[2] ?? ''} instead of localhost, and publish ports on this service directly.`,
+    effect: 'dropped',
+    title: `“network_mode: ${mode}” is dropped`,
+    reason: 'Services join the stack’s overlay network by default.',
   })
   if (on) dropKey(node, key)
-}
-
-/** Guesses whether a service is a VPN gateway for the services that share its network. */
-const isVpn = ({ stack }: RuleContext, name: string): boolean =>
-  (stack.services.get(name) ?? []).some(({ node }) => {
-    const settings = JSON.stringify(
-      ['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))),
-      // Search both the original and the expanded text. A variable name such as VPN_IMAGE suggests a VPN even
-      // if the variable is unset.
-      (_, value: unknown) =>
-        typeof value === 'string' ? `${value} ${expandVariables({ stack }, value)}` : value,
-    )
-    return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(settings)
-  })
-
-/**
- * In Swarm, a service cannot share the network of a VPN container. The service is scaled to 0 by default, so
- * that its traffic never bypasses the VPN without the user's consent.
- */
-function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
-  const { node, stack } = context
-  const { on, way } = context.propose({
-    key,
-    effect: 'refused',
-    title: (choice) =>
-      choice.way === 'open'
-        ? `Traffic will use the node’s own address instead of going through ${vpn}`
-        : `The service will stay stopped because its traffic can no longer go through ${vpn}`,
-    reason: 'Swarm tasks cannot share another container’s network namespace.',
-    hint: `To keep the tunnel, run both services with Compose on one host, or use a proxy provided by ${vpn}.`,
-    switchable: false,
-    ways: [
-      { id: 'stopped', label: 'Keep it stopped (0 replicas)' },
-      { id: 'open', label: `Run it without ${vpn}` },
-    ],
-    way: 'stopped',
-  })
-  if (!on) return
-  dropKey(node, key)
-  if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
-  const owner = stack.services.get(vpn)?.find((definition) => hasKey(definition.node, 'ports'))
-  // Move the published ports from the VPN service only if this service is its sole client. With several
-  // clients, there is no way to tell which port belongs to which.
-  if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
-  const ports = seqIn(owner.node, 'ports')
-  if (ports === null) return
-  const moved = context.propose({
-    key: 'ports',
-    idSuffix: 'ports.moved',
-    effect: 'changed',
-    title: `This service takes over these published ports from ${vpn}: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
-    reason: `${vpn} published these ports on behalf of this service.`,
-  })
-  if (!moved.on) return
-  dropKey(owner.node, 'ports')
-  owner.markChanged()
-  setKey(node, 'ports', ports)
 }
 
 function adaptLinks(context: RuleContext): void {
@@ -263,7 +172,7 @@ function adaptLinks(context: RuleContext): void {
     if (!on) continue
     dropKey(node, key)
     for (const [name = '', alias = ''] of renamed) {
-      const other = context.stack.services.get(name)?.[0]
+      const other = context.stack.services.get(name)
       if (other !== undefined) addAlias(other, alias)
     }
   }
@@ -278,7 +187,7 @@ function adaptContainerName(context: RuleContext): void {
   const written = textIn(node, 'container_name') ?? ''
   const name = expandVariables(context, written)
   const isValidAlias = name !== service && /^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(name)
-  const isReachable = isValidAlias && !definitionsOf(context).some(isOnNodeNetwork)
+  const isReachable = isValidAlias && !isOnNodeNetwork(context)
   const { on } = context.propose({
     key: 'container_name',
     effect: 'changed',
@@ -293,13 +202,8 @@ function adaptContainerName(context: RuleContext): void {
 
 /** A proxy's configuration may use a name that Compose generated, such as `wiki-app-1`. */
 function keepContainerNames(context: RuleContext): void {
-  const definitions = definitionsOf(context)
-  if (context !== definitions.at(-1) || definitions.some(isOnNodeNetwork)) return
-  const aliases = definitions
-    .flatMap(({ node }) =>
-      networksOf(node).flatMap((name) => textsOf(valueOf(mapIn(node, 'networks', name), 'aliases'))),
-    )
-    .map((alias) => expandVariables(context, alias))
+  if (isOnNodeNetwork(context)) return
+  const aliases = aliasesOf(context.node).map((alias) => expandVariables(context, alias))
   for (const { container } of containersOf(context)) {
     if (container === undefined || container === context.service || aliases.includes(container)) continue
     const { on } = context.propose({
@@ -321,45 +225,30 @@ export const isOnNodeNetwork = (context: RuleContext): boolean =>
   networksOf(context.node).some((name) => ['node_host', 'node_none'].includes(name)) ||
   ['host', 'none'].includes(getNetworkMode(context))
 
-export function networksOf(node: YAMLMap): readonly string[] {
+export function networksOf(node: YAMLMap | null): readonly string[] {
   const value = valueOf(node, 'networks')
   if (isMap(value)) return value.items.map(({ key }) => keyOf(key))
   return isSeq(value) ? value.items.map((item) => textOf(item) ?? '') : []
 }
 
-/** Adds the alias on every network that the service uses in any file. Falls back to the default network. */
-export function addAlias(context: RuleContext, alias: string): void {
-  const definitions = definitionsOf(context)
-  const names = new Set(definitions.flatMap(({ node }) => networksOf(node)))
-  if (names.size === 0) {
-    setKey(context.node, 'networks', mapping({ default: new YAMLMap() }))
-    names.add('default')
-  }
-  for (const name of names) {
-    const attached = definitions.filter(({ node }) => networksOf(node).includes(name))
-    // Add the alias to the last file that sets options for this network, because that file wins the merge.
-    const definition =
-      attached.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? attached.at(-1)
-    if (definition === undefined) continue
-    addAliasOn(definition.node, name, alias)
-    definition.markChanged()
-  }
-}
+export const aliasesOf = (node: YAMLMap): readonly string[] =>
+  networksOf(node).flatMap((name) => textsOf(valueOf(mapIn(node, 'networks', name), 'aliases')))
 
-function addAliasOn(node: YAMLMap, network: string, alias: string): void {
-  if (mapIn(node, 'networks') === null) {
-    const names = networksOf(node)
-    setKey(node, 'networks', mapping(Object.fromEntries(names.map((name) => [name, new Scalar(null)]))))
+/** Adds the alias on each of the service's networks. */
+export function addAlias(context: RuleContext, alias: string): void {
+  const { node } = context
+  const expand = (text: string) => expandVariables(context, text)
+  const written = toMergeForm({ expand }, valueOf(node, 'networks'), 'services.*.networks')
+  const networks = isMap(written) && written.items.length > 0 ? written : mapping({ default: new YAMLMap() })
+  setKey(node, 'networks', networks)
+  for (const name of networksOf(node)) {
+    const attachment = ensureMap(networks, name)
+    const aliases = seqIn(attachment, 'aliases') ?? list([])
+    if (!textsOf(aliases).includes(alias))
+      aliases.items.push(isPlain(alias) ? plainScalar(alias) : quoted(alias))
+    setKey(attachment, 'aliases', aliases)
+    attachment.flow = false
   }
-  const networks = ensureMap(node, 'networks')
-  networks.flow = false
-  const attachment = ensureMap(networks, network)
-  const aliases = seqIn(attachment, 'aliases') ?? list([])
-  const existing = plainOf(aliases)
-  if (!Array.isArray(existing) || !existing.includes(alias))
-    aliases.items.push(isPlain(alias) ? plainScalar(alias) : quoted(alias))
-  setKey(attachment, 'aliases', aliases)
-  attachment.flow = false
 }
 
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z0-9_.-]*$/.test(name)

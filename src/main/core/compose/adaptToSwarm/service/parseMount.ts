@@ -1,6 +1,7 @@
 // Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
 import { normalizeMountSource } from '../../load/paths.ts'
+import { splitMount } from '../../resolve/shortSyntax.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { textIn, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
 
@@ -36,10 +37,6 @@ export function parseMount(context: RuleContext, item: unknown): Mount | null {
   const flags = options === '' ? [] : options.split(',')
   return { source, target, options: flags, readOnly: flags.includes('ro') }
 }
-
-/** Splits on colons, except inside `${A:-b}` and after the drive letter of the source. */
-export const splitMount = (text: string): readonly string[] =>
-  text.split(/:(?![^{]*\})(?!(?<=^[a-z]:)(?:\\|\/[^:]*:\/))/i)
 
 /** The path in the container, without a trailing slash. */
 export function targetOf(item: unknown): string {

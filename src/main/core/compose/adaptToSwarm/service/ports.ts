@@ -5,7 +5,7 @@ import {
   isDatabaseImage,
   isDatabasePort,
 } from '../../../../../shared/databases/databasePorts.ts'
-import { definitionsOf, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   ensureMap,
@@ -21,8 +21,7 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
 import { isLoopbackAddress, isWildcardAddress } from '../../../../../shared/network/portRelay.ts'
-import type { ComposePort } from '../../composeFile.ts'
-import { parsePorts } from '../../load/serviceAttachments.ts'
+import { parseBinding, splitPort, type Binding } from '../../resolve/shortSyntax.ts'
 import { findBuiltDatabase } from './builtImage.ts'
 import { isConvertedPort } from './convertedPorts.ts'
 
@@ -39,11 +38,6 @@ export const relayOption = (address: string) => ({
 export const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
 const databaseReason = `If the port is published, ${lowerFirst(DATABASE_PORT_RISK)}`
 
-/**
- * Matches the colons between the parts of a port mapping, but not a colon inside `${PORT:-80}` or `[::1]`.
- */
-const colon = /:(?![^{]*\})(?![^[]*\])/
-
 /** Scalars created by adaptation rules have no `type`, and count as unquoted. */
 const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
 
@@ -54,30 +48,8 @@ export function portId(item: unknown): string {
   return `ports.${['host_ip', 'published', 'target'].flatMap((key) => textIn(item, key) ?? []).join(':')}${protocol ? `/${protocol}` : ''}`
 }
 
-/** One entry of `ports`. */
-export interface Binding {
-  /** The entry in short syntax, with its variables. */
-  readonly text: string
-  readonly segments: readonly string[]
-  /** Empty for all addresses. */
-  readonly address: string
-  readonly ports: readonly ComposePort[]
-}
-
-/** Returns null if the entry is invalid. */
-export function readBinding(context: RuleContext, item: unknown): Binding | null {
-  const field = (key: string) => textIn(isMap(item) ? item : null, key) ?? ''
-  const text =
-    textOf(item) ??
-    `${field('host_ip')}:${field('published')}:${field('target')}/${field('protocol')}`.replace(
-      /^::?(?=[^:]*:?[^:]*$)|\/$/g,
-      '',
-    )
-  // Unlike a stack file, Compose accepts an IPv6 address without brackets.
-  const parsed = parsePorts(expandVariables(context, text).replace(/^\w*:[\w:]+(?=:[^:]*:[^:]*$)/, '[$&]'))
-  if ('problem' in parsed) return null
-  return { text, segments: text.split(colon), address: parsed.address ?? '', ports: parsed.ports }
-}
+export const readBinding = (context: RuleContext, item: unknown): Binding | null =>
+  parseBinding(item, (text) => expandVariables(context, text))
 
 /** nginx cannot return a UDP response through a Unix socket. */
 export const canRelay = ({ address, ports }: Binding): boolean =>
@@ -93,7 +65,7 @@ export function relay({ stack, service }: RuleContext, { address, ports }: Bindi
 /** Returns the adapted port, or an empty list if it is removed. */
 export function adaptPort(context: RuleContext, item: unknown): readonly unknown[] {
   // See `keepRunningPorts`.
-  if (context.stack.project || isConvertedPort(context, readBinding(context, item))) return [item]
+  if (context.stack.conversion || isConvertedPort(context, readBinding(context, item))) return [item]
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
     if (hasKey(item, 'host_ip')) {
@@ -141,7 +113,7 @@ export function adaptPort(context: RuleContext, item: unknown): readonly unknown
     }
     return [item]
   }
-  const segments = splitPort(context, textOf(item) ?? '')
+  const segments = splitAddress(context, textOf(item) ?? '')
   if (segments.length !== 3) return proposePrivatePort(context, item, segments.at(-1) ?? '') ? [] : [item]
   const [address = '', published = '', target = ''] = segments
   const { on, way } = proposePortBinding(context, item, address, target, true)
@@ -155,14 +127,14 @@ export function adaptPort(context: RuleContext, item: unknown): readonly unknown
  * Splits a port mapping at its colons. Variables normally stay unexpanded. They are expanded only if a
  * variable contains the host address, as in `${WEB:-127.0.0.1:8080}:80`.
  */
-function splitPort(context: RuleContext, text: string): readonly string[] {
-  const [raw, expanded] = [text.split(colon), expandVariables(context, text).split(colon)]
+function splitAddress(context: RuleContext, text: string): readonly string[] {
+  const [raw, expanded] = [splitPort(text), splitPort(expandVariables(context, text))]
   return raw.length < 3 && expanded.length === 3 ? expanded : raw
 }
 
 function isDatabaseTarget(context: RuleContext, target: string): boolean {
   if (context.stack.keepsDatabasePorts) return false
-  const port = parseInt(expandVariables(context, target).split(colon).at(-1) ?? '', 10)
+  const port = parseInt(splitPort(expandVariables(context, target)).at(-1) ?? '', 10)
   return isDatabasePort({ image: imageOf(context), labels: {} }, port)
 }
 
@@ -195,7 +167,7 @@ function proposePortBinding(
   const isDatabase = isDatabaseTarget(context, target)
   const isPublic = !isDatabase && isWildcardAddress(address)
   // A project's relay runs on every node, so it can listen only on an address that they all have.
-  const binding = context.stack.asProject && isLoopback ? readBinding(context, item) : null
+  const binding = isLoopback ? readBinding(context, item) : null
   const relayOptions = binding && canRelay(binding) ? [relayOption(address)] : []
   const choice = context.propose({
     key: 'ports',
@@ -233,10 +205,8 @@ function proposePortBinding(
   return choice
 }
 
-const usesMesh = (context: RuleContext): boolean =>
-  definitionsOf(context).some(({ node }) =>
-    seqIn(node, 'ports')?.items.some((port) => !isMap(port) || textIn(port, 'mode') !== 'host'),
-  )
+const usesMesh = ({ node }: RuleContext): boolean =>
+  seqIn(node, 'ports')?.items.some((port) => !isMap(port) || textIn(port, 'mode') !== 'host') ?? false
 
 /** Must run after the ports are adapted, because the routing mesh needs a virtual IP. */
 export function adaptEndpoints(services: readonly RuleContext[]): void {
@@ -253,7 +223,7 @@ export function adaptEndpoints(services: readonly RuleContext[]): void {
 function proposeDnsrr(context: RuleContext): void {
   const image = findBuiltDatabase(context) ?? imageOf(context)
   if (!isDatabaseImage({ image, labels: {} }) && !BROKER_IMAGES.test(image)) return
-  if (definitionsOf(context).some(({ node }) => hasKey(mapIn(node, 'deploy'), 'endpoint_mode'))) return
+  if (hasKey(mapIn(context.node, 'deploy'), 'endpoint_mode')) return
   const { on } = context.propose({
     key: 'deploy',
     idSuffix: 'deploy.endpoint_mode',

@@ -116,11 +116,11 @@ describe('a file with credentials', () => {
 
 it.each([
   ['./acme.json:/acme.json', 'bind'],
-  ['./notes.txt:/notes.txt', 'bind'],
+  ['./app.db:/app.db', 'bind'],
   ['./notes.txt:/notes.txt:ro', 'configs'],
   ['./app.json:/app.json', 'configs'],
 ])('keeps a file writable if the application may write to it: %s', (mount, way) => {
-  const files = { 'acme.json': '{}', 'notes.txt': 'a', 'app.json': '{}' }
+  const files = { 'acme.json': '{}', 'notes.txt': 'a', 'app.db': 'a', 'app.json': '{}' }
   expect(adaptMount('image: web', mount, files).told?.way).toBe(way)
 })
 

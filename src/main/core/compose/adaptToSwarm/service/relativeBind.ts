@@ -12,7 +12,7 @@ import {
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { digestFiles, folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
-import { definitionsOf, expandVariables, imageOf, type Choice, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, imageOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { decideBind, type BindDecision } from './decideBind.ts'
 import { canStoreInSwarm, describeFileObjects, mountAsFileObject } from './fileObjects.ts'
@@ -24,40 +24,7 @@ import {
   type RelativeBind,
 } from './inspectBind.ts'
 import { reuseMount } from './keptMount.ts'
-import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
-
-/**
- * Removes mounts that a later Compose file overrides. The merge normally does this, but it compares only
- * entries under `volumes`. A mount that was converted to a config would be missed, leaving two mounts at one
- * target.
- */
-export function dropOverriddenMounts(context: RuleContext): void {
-  const { node } = context
-  const mounts = seqIn(node, 'volumes')
-  const definitions = definitionsOf(context)
-  const laterDefinitions = definitions.slice(definitions.indexOf(context) + 1)
-  if (mounts === null || laterDefinitions.length === 0) return
-  const remainingMounts = mounts.items.filter((item) => {
-    const overrides = (each: unknown): boolean =>
-      targetOf(each) === targetOf(item) && (isRelativeBind(context, each) || isRelativeBind(context, item))
-    const override = laterDefinitions.findLast(
-      (definition) => seqIn(definition.node, 'volumes')?.items.some(overrides) === true,
-    )
-    if (override === undefined) return true
-    context.propose({
-      key: 'volumes',
-      idSuffix: `volumes.${targetOf(item)}.covered`,
-      effect: 'dropped',
-      title: `${parseMount(context, item)?.source ?? 'The mount'} at ${targetOf(item)} is overridden by ${override.file.path}`,
-      reason: 'If several files define a mount at the same path, the last file wins.',
-      switchable: false,
-      at: item,
-    })
-    return false
-  })
-  if (remainingMounts.length === 0) dropKey(node, 'volumes')
-  else mounts.items = remainingMounts
-}
+import { resolveMount, targetOf, type Mount } from './parseMount.ts'
 
 export function recordBinds(context: RuleContext): void {
   const { binds, targets } = context.stack
@@ -75,9 +42,6 @@ export function recordBinds(context: RuleContext): void {
 export const isProjectPath = ({ source, target }: Mount): boolean =>
   /^(\.{1,2}(\/|$)|~)/.test(source) || (hasDriveLetter(source) && target.startsWith('/'))
 
-const isRelativeBind = (context: RuleContext, item: unknown): boolean =>
-  /^[.~]/.test(resolveMount(context, item)?.source ?? '')
-
 /** Returns the mount's replacement. An empty list removes the mount. */
 export function adaptRelativeBind(context: RuleContext, item: unknown, mount: Mount): readonly unknown[] {
   const bind = inspectBind(context, mount)
@@ -86,7 +50,7 @@ export function adaptRelativeBind(context: RuleContext, item: unknown, mount: Mo
   if (!choice.on) return [item]
   const kept = keptBy(choice, decision)
   const replacement = kept ? [reuseMount(bind, kept)] : replaceBind(bind, item, choice, decision)
-  if (context.stack.asProject && bind.localPath === null) recordOutcome(bind, choice, decision)
+  if (bind.localPath === null) recordOutcome(bind, choice, decision)
   return replacement
 }
 
@@ -201,7 +165,7 @@ function replaceBind(
   { isCopy }: BindDecision,
 ): readonly unknown[] {
   const { context, path, projectPath, target, options } = bind
-  const { mounted, stack } = context.stack
+  const { mounted, name } = context.stack
   // The mount is removed because this service's image contains the files. Do not save this choice for other
   // services that mount the path, because their images may lack the files.
   if (way === 'out') return []
@@ -214,7 +178,7 @@ function replaceBind(
   }
   if (way === 'bind') {
     const nodePath =
-      enteredText === bind.localPath ? escapeDollars(enteredText) : pathOnNodes(stack, path, enteredText)
+      enteredText === bind.localPath ? escapeDollars(enteredText) : pathOnNodes(name, path, enteredText)
     return [withSource(item, `${nodePath}:${target}${formatOptions(options)}`, nodePath)]
   }
   // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
@@ -261,12 +225,12 @@ const formatOptions = (options: readonly string[]): string =>
 /** Returns the volume's name. Services that mount the same path in the same way share the volume. */
 function declareVolume(bind: RelativeBind, way: string | null, text: string, isCopy: boolean): string {
   const { context, projectPath } = bind
-  const { mounted, main, deployed } = context.stack
+  const { mounted, root, deployed } = context.stack
   const previous = mounted.get(projectPath)
   if (previous?.way === way && previous.volume) return previous.volume
   // A volume is filled only once, so changed files need a new one.
   const name = uniqueName(
-    main,
+    root,
     'volumes',
     `${nameFromPath(bind.path)}${isCopy ? `_${digestFiles(bind.files)}` : ''}`,
     (key) => (deployed?.folderOf(key) ?? projectPath) !== projectPath,
@@ -279,7 +243,7 @@ function declareVolume(bind: RelativeBind, way: string | null, text: string, isC
       : way === 'empty'
         ? mapping({ driver })
         : shareVolume(context, way, text)
-  setKey(ensureMap(main, 'volumes'), name, definition)
+  setKey(ensureMap(root, 'volumes'), name, definition)
   return name
 }
 

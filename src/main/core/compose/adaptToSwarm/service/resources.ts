@@ -5,8 +5,6 @@ import {
   dropKey,
   hasKey,
   mapIn,
-  pairOf,
-  plainOf,
   quoted,
   setKey,
   textIn,
@@ -23,7 +21,6 @@ export function adaptResources(context: RuleContext): void {
   moveResource(context, 'mem_reservation', 'reservations', 'memory')
   moveResource(context, 'pids_limit', 'limits', 'pids')
   quoteResourceValues(context)
-  dropDevices(context)
 }
 
 function moveResource(
@@ -113,26 +110,5 @@ function quoteResourceValues(context: RuleContext): void {
       })
       if (on) setKey(resources, key, quoted(textOf(value) ?? ''))
     }
-  }
-}
-
-function dropDevices(context: RuleContext): void {
-  for (const section of ['reservations', 'limits']) {
-    const resources = mapIn(context.node, 'deploy', 'resources', section)
-    if (resources === null || !hasKey(resources, 'devices')) continue
-    const isGpu = JSON.stringify(plainOf(valueOf(resources, 'devices'))).includes('gpu')
-    const { on } = context.propose({
-      key: 'deploy',
-      idSuffix: `deploy.resources.${section}.devices`,
-      effect: 'refused',
-      title: `The “devices” key in deploy.resources.${section} is removed because Swarm does not support it`,
-      reason: 'Swarm assigns devices as generic resources, which the nodes must advertise.',
-      hint: isGpu
-        ? 'List the GPUs under node-generic-resources in daemon.json on the nodes, and reserve the GPUs with generic_resources.'
-        : 'Run the service with Compose on the host that has the device.',
-      switchable: false,
-      at: pairOf(resources, 'devices')?.key,
-    })
-    if (on) dropKey(resources, 'devices')
   }
 }

@@ -39,17 +39,11 @@ function convert(
       ports,
     })),
   }
-  const { source } = adaptStack(
-    stackSource.parse({ files, compose: files.map(({ path }) => path) }),
-    'blog',
+  const { source } = adaptStack(stackSource.parse({ files, compose: files.map(({ path }) => path) }), {
+    stack: 'blog',
     choices,
-    {},
-    [],
-    {
-      project: isConversion ? project : undefined,
-      asProject: { origin: 'files', isLocal: false },
-    },
-  )
+    conversion: isConversion ? project : undefined,
+  })
   const { file, problems } = loadStack(source)
   expect(problems).toEqual([])
   const [web, inner, outer] = ['web', 'port-relay', 'port-relay-host'].map((key) =>

@@ -16,52 +16,39 @@ import {
   setKey,
   textIn,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
-import {
-  canRelay,
-  everywhere,
-  internalOnly,
-  portId,
-  readBinding,
-  relay,
-  relayOption,
-  type Binding,
-} from './ports.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
+import { canRelay, everywhere, internalOnly, portId, readBinding, relay, relayOption } from './ports.ts'
+import { splitPort, type Binding } from '../../resolve/shortSyntax.ts'
 import { isConvertedPort, listConvertedPorts } from './convertedPorts.ts'
 import { setAssignment } from './assignments.ts'
 
 /** After `up --adopt`, this handles only the ports that the conversion kept. `adaptPort` translates new ports. */
-export function keepRunningPorts(service: RuleContext): void {
-  const definitions = definitionsOf(service)
-  const last = definitions.at(-1) ?? service
+export function keepRunningPorts(context: RuleContext): void {
+  const { node, stack } = context
   const adapted = list([])
   const [seen, changed] = [new Set<string>(), new Set<string>()]
-  for (const context of definitions)
-    for (const item of seqIn(context.node, 'ports')?.items ?? []) {
-      const written = readBinding(context, item)
-      // The loader reports an invalid port.
-      if (written === null || !(service.stack.project || isConvertedPort(context, written))) {
-        adapted.items.push(item)
-        continue
-      }
-      const binding = withRunningPort(context, written)
-      const way = proposeBinding(context, item, binding)
-      if (way === 'relay') relay(context, binding)
-      if (way === 'host' && binding.ports.some(({ published }) => published !== 0)) stopFirst(service)
-      for (const port of binding.ports) {
-        if (way === everywhere.id || way === internalOnly.id) changed.add(`${port.target}/${port.protocol}`)
-        if ((way !== 'host' && way !== everywhere.id) || seen.has(JSON.stringify(port))) continue
-        seen.add(JSON.stringify(port))
-        adapted.items.push(toLongSyntax(context, binding, port, way === 'host' ? 'host' : 'ingress'))
-      }
+  for (const item of seqIn(node, 'ports')?.items ?? []) {
+    const written = readBinding(context, item)
+    // The loader reports an invalid port.
+    if (written === null || !(stack.conversion || isConvertedPort(context, written))) {
+      adapted.items.push(item)
+      continue
     }
-  // Only the last file may list ports, because Docker's merge would keep just one of 53/tcp and 53/udp.
-  for (const { node } of definitions.slice(0, -1)) dropKey(node, 'ports')
-  if (adapted.items.length > 0) setKey(last.node, 'ports', adapted)
-  else dropEverywhere(service, 'ports')
+    const binding = withRunningPort(context, written)
+    const way = proposeBinding(context, item, binding)
+    if (way === 'relay') relay(context, binding)
+    if (way === 'host' && binding.ports.some(({ published }) => published !== 0)) stopFirst(context)
+    for (const port of binding.ports) {
+      if (way === everywhere.id || way === internalOnly.id) changed.add(`${port.target}/${port.protocol}`)
+      if ((way !== 'host' && way !== everywhere.id) || seen.has(JSON.stringify(port))) continue
+      seen.add(JSON.stringify(port))
+      adapted.items.push(toLongSyntax(context, binding, port, way === 'host' ? 'host' : 'ingress'))
+    }
+  }
+  if (adapted.items.length > 0) setKey(node, 'ports', adapted)
+  else dropKey(node, 'ports')
   if (changed.size > 0)
-    setAssignment(ensureMap(last.node, 'deploy'), 'labels', CHANGED_PORTS_LABEL, [...changed].join(','))
-  if (adapted.items.length + changed.size > 0) last.markChanged()
+    setAssignment(ensureMap(node, 'deploy'), 'labels', CHANGED_PORTS_LABEL, [...changed].join(','))
 }
 
 /** Whether Compose picks one free port of a range for each container, as in `8000-8005:80`. */
@@ -74,7 +61,7 @@ const isPool = ({ ports: [first, second] }: Binding): boolean => first?.target =
 function withRunningPort(context: RuleContext, binding: Binding): Binding {
   const { stack, service } = context
   const { address, ports } = binding
-  const containers = stack.project?.services.filter(({ name }) => name === service) ?? []
+  const containers = stack.conversion?.services.filter(({ name }) => name === service) ?? []
   const running = [...containers.flatMap((each) => each.ports ?? []), ...listConvertedPorts(context)].filter(
     (each) => (address === '' ? isWildcardAddress(each.address) : each.address === address),
   )
@@ -91,7 +78,7 @@ function withRunningPort(context: RuleContext, binding: Binding): Binding {
 
 function proposeBinding(context: RuleContext, item: unknown, binding: Binding): string | null {
   const { address, text } = binding
-  const hostname = context.stack.project?.hostname ?? 'its node'
+  const hostname = context.stack.conversion?.hostname ?? 'its node'
   const [option, outcome, reason] = canRelay(binding)
     ? [
         relayOption(address),
@@ -135,10 +122,11 @@ function proposeBinding(context: RuleContext, item: unknown, binding: Binding): 
 /** Keeps a variable that holds the whole port number. */
 function toLongSyntax(
   context: RuleContext,
-  { segments }: Binding,
+  { text }: Binding,
   port: Binding['ports'][number],
   mode: string,
 ): YAMLMap {
+  const segments = splitPort(text)
   const toScalar = (value: number, written = '') =>
     plainScalar(expandVariables(context, written) === String(value) ? written : String(value))
   return mapping({
@@ -149,20 +137,18 @@ function toLongSyntax(
   })
 }
 
-function stopFirst(service: RuleContext): void {
-  for (const context of definitionsOf(service))
-    for (const key of ['update_config', 'rollback_config']) {
-      const config = mapIn(context.node, 'deploy', key)
-      if (!isMap(config) || expandVariables(context, textIn(config, 'order') ?? '') !== 'start-first')
-        continue
-      context.propose({
-        key: 'deploy',
-        idSuffix: `deploy.${key}.order`,
-        effect: 'changed',
-        title: `${key}.order becomes stop-first`,
-        reason: 'A new task cannot start while the old task holds the port.',
-        switchable: false,
-      })
-      setKey(config, 'order', plainScalar('stop-first'))
-    }
+function stopFirst(context: RuleContext): void {
+  for (const key of ['update_config', 'rollback_config']) {
+    const config = mapIn(context.node, 'deploy', key)
+    if (!isMap(config) || expandVariables(context, textIn(config, 'order') ?? '') !== 'start-first') continue
+    context.propose({
+      key: 'deploy',
+      idSuffix: `deploy.${key}.order`,
+      effect: 'changed',
+      title: `${key}.order becomes stop-first`,
+      reason: 'A new task cannot start while the old task holds the port.',
+      switchable: false,
+    })
+    setKey(config, 'order', plainScalar('stop-first'))
+  }
 }

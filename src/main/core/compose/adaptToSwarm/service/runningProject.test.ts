@@ -22,10 +22,8 @@ function adapt(texts: string[], running = {}) {
     folder: '/opt/blog',
     services: [{ ...container, ...running }],
   }
-  const run = (source: Parameters<typeof adaptStack>[0]) =>
-    adaptStack(source, 'blog', {}, {}, [], { project }).source
-  const adapted = run(stackSource.parse({ files, compose: files.map(({ path }) => path) }))
-  expect(run(adapted)).toEqual(adapted)
+  const source = stackSource.parse({ files, compose: files.map(({ path }) => path) })
+  const adapted = adaptStack(source, { stack: 'blog', conversion: project }).source
   return adapted.files.map(({ text }) => recordOf(getPath(parse(text), 'services')))
 }
 
@@ -48,13 +46,13 @@ it('takes host paths from the container, and keeps their options', () => {
   ])
 })
 
-it('sets the running image and the node in the last file', () => {
-  const [base = {}, override = {}] = adapt([
+it('sets the running image and the node', () => {
+  const [{ web } = {}] = adapt([
     'services: { web: { image: web:1, build: . } }',
     'services: { web: { user: x } }',
   ])
-  expect(base.web).toEqual({ image: 'web:1' })
-  expect(override.web).toMatchObject({
+  expect(web).not.toHaveProperty('build')
+  expect(web).toMatchObject({
     image: 'web:1@sha256:ab',
     deploy: { placement: { constraints: ['node.hostname==one'] } },
   })

@@ -13,20 +13,20 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { cleanPath, resolveInFolder } from '../../load/paths.ts'
-import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { parseMount, resolveMount, targetOf } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 
 /** The service's containers in the project that the stack replaces. */
 export const containersOf = ({ stack, service }: RuleContext) =>
-  stack.project?.services.filter(({ name }) => name === service) ?? []
+  stack.conversion?.services.filter(({ name }) => name === service) ?? []
 
 /** The service's definitions in the last revision, if the project took over a conversion. */
 export const convertedDefinitionsOf = ({ stack: { deployed }, service }: RuleContext) =>
   (deployed?.isConverted ? deployed.services.get(service ?? '') : undefined) ?? []
 
 export function keepRunningProject(context: RuleContext): void {
-  const { project } = context.stack
+  const { conversion: project } = context.stack
   if (project === undefined) return
   const [container] = containersOf(context)
   const mounts = seqIn(context.node, 'volumes')?.items ?? []
@@ -52,11 +52,8 @@ export function keepRunningProject(context: RuleContext): void {
       mounts[index] = plainScalar([escapeDollars(path), target, options.join(',')].filter(Boolean).join(':'))
   }
 
-  const definitions = definitionsOf(context)
-  if (context !== definitions.at(-1)) return
-  const having = (key: string) => definitions.filter(({ node }) => hasKey(node, key))
-  const isBuilt = having('build').length > 0
-  const image = having('image').length > 0 ? container?.exactImage : container?.image
+  const isBuilt = hasKey(context.node, 'build')
+  const image = hasKey(context.node, 'image') ? container?.exactImage : container?.image
   const written = textIn(context.node, 'image')
   if (image !== undefined && (isBuilt || written !== image)) {
     context.propose({
@@ -68,10 +65,7 @@ export function keepRunningProject(context: RuleContext): void {
         : 'The registry may have a newer version under this tag.',
       switchable: false,
     })
-    for (const each of having('build')) {
-      dropKey(each.node, 'build')
-      each.markChanged()
-    }
+    dropKey(context.node, 'build')
     setKey(context.node, 'image', plainScalar(image))
   }
   if (JSON.stringify(plainOf(mapIn(context.node, 'deploy', 'placement'))).includes(project.constraint)) return

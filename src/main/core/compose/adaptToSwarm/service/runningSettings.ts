@@ -12,13 +12,13 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { readReferencedFile } from '../referencedFiles.ts'
-import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
 import { containersOf } from './runningProject.ts'
 
 /** Must run after `env_file` and `scale` are adapted. */
 export function keepRunningSettings(context: RuleContext): void {
-  if (context.stack.project === undefined || context !== definitionsOf(context).at(-1)) return
+  if (context.stack.conversion === undefined) return
   keepVariables(context)
   keepTraefikPort(context)
   keepReplicas(context)
@@ -26,12 +26,11 @@ export function keepRunningSettings(context: RuleContext): void {
 
 function keepVariables(context: RuleContext): void {
   const [container] = containersOf(context)
-  const sections = (key: string) => definitionsOf(context).map(({ node }) => valueOf(node, key))
-  const fileLines = sections('env_file')
-    .flatMap(textsOf)
-    .flatMap((path) => readReferencedFile(context, expandVariables(context, path))?.split(/\r?\n\s*/) ?? [])
+  const fileLines = textsOf(valueOf(context.node, 'env_file')).flatMap(
+    (path) => readReferencedFile(context, expandVariables(context, path))?.split(/\r?\n\s*/) ?? [],
+  )
   const written = new Map(toAssignments(fileLines))
-  for (const [name, value] of sections('environment').map(plainOf).flatMap(toAssignments))
+  for (const [name, value] of toAssignments(plainOf(valueOf(context.node, 'environment'))))
     written.set(expandVariables(context, name), value && expandVariables(context, value))
   const own = new Map(toAssignments(container?.ownEnv))
   const changed = toAssignments(container?.env).filter(
@@ -67,14 +66,12 @@ function keepTraefikPort(context: RuleContext): void {
 
 function keepReplicas(context: RuleContext): void {
   const running = containersOf(context).filter(({ isStopped }) => !isStopped).length
-  const written = definitionsOf(context).flatMap(
-    ({ node }) => textIn(mapIn(node, 'deploy'), 'replicas') ?? [],
-  )
+  const written = textIn(mapIn(context.node, 'deploy'), 'replicas')
   // A migration that has succeeded must run again in later updates.
   const isMigration =
     context.stack.runOnce.has(context.service ?? '') &&
     containersOf(context).every(({ hasFinished }) => hasFinished)
-  if (Number(expandVariables(context, written.at(-1) ?? '1')) === running || isMigration) return
+  if (Number(expandVariables(context, written ?? '1')) === running || isMigration) return
   const { on } = context.propose({
     key: 'deploy',
     idSuffix: 'deploy.replicas',
@@ -84,6 +81,6 @@ function keepReplicas(context: RuleContext): void {
     report: (choice) => (choice.on && running === 0 ? ['note', 'staysStopped'] : undefined),
   })
   if (!on) return
-  dropEverywhere(context, 'deploy', 'mode')
+  dropPath(context, 'deploy', 'mode')
   setKey(ensureMap(context.node, 'deploy'), 'replicas', plainScalar(String(running)))
 }

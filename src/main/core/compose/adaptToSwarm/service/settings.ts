@@ -125,7 +125,7 @@ function adaptPlatform(context: RuleContext): void {
 function adaptLabels(context: RuleContext): void {
   inlineLabelFile(context)
   // A running project's proxy reads container labels, and may serve other projects too.
-  if (context.stack.project !== undefined || keepsContainerLabels(context)) return
+  if (context.stack.conversion !== undefined || keepsContainerLabels(context)) return
   moveProxyLabels(context)
   adaptTraefikProvider(context)
 }
@@ -159,7 +159,7 @@ function inlineLabelFile(context: RuleContext): void {
         message: `The label file ${path} for ${context.service ?? ''} was not found, so its labels are omitted.`,
         hint: 'Add the label file in the stack editor, then adapt the stack again.',
         path: context.path,
-        place: context.file.locate(node),
+        place: context.stack.locate(node),
       })
       return []
     }

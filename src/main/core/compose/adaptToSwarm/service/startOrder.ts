@@ -16,9 +16,8 @@ import {
   seqIn,
   setKey,
   textIn,
-  textOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment } from './assignments.ts'
 import { adaptHealthCheck } from './healthCheck.ts'
 
@@ -29,36 +28,27 @@ const CONDITIONS: Readonly<Record<string, Dependency['condition']>> = {
 
 interface Need extends Dependency {
   readonly isRequired: boolean
-  readonly definition: RuleContext
   readonly at: unknown
 }
 
-/** As in Compose, `links` and `volumes_from` are dependencies too, and later files override single settings. */
+/** As in Compose, `links` and `volumes_from` are dependencies too. */
 export function readDependencies(context: RuleContext): Need[] {
-  const definitions = definitionsOf(context)
+  const { node } = context
   const entries = ['links', 'volumes_from', 'depends_on']
-    .flatMap((key) =>
-      definitions.flatMap((definition) =>
-        [
-          ...(seqIn(definition.node, key)?.items ?? []),
-          ...(mapIn(definition.node, key)?.items.map((pair) => pair.key) ?? []),
-        ].map((at) => ({
-          written: keyOf(at),
-          service: expandVariables(context, textOf(at) ?? '').split(':')[0] ?? '',
-          definition,
-          at,
-        })),
-      ),
-    )
+    .flatMap((key) => [
+      ...(seqIn(node, key)?.items ?? []),
+      ...(mapIn(node, key)?.items.map((pair) => pair.key) ?? []),
+    ])
+    .map((at) => ({
+      written: keyOf(at),
+      service: expandVariables(context, keyOf(at)).split(':')[0] ?? '',
+      at,
+    }))
     .filter(({ written }) => !written.startsWith('container:'))
   return [...new Map(entries.map((entry) => [entry.service, entry])).values()].map(
     ({ written, ...entry }) => {
       const read = (key: string) =>
-        expandVariables(
-          context,
-          definitions.flatMap(({ node }) => textIn(mapIn(node, 'depends_on', written), key) ?? []).at(-1) ??
-            '',
-        )
+        expandVariables(context, textIn(mapIn(node, 'depends_on', written), key) ?? '')
       return {
         ...entry,
         condition: CONDITIONS[read('condition')] ?? 'started',
@@ -69,7 +59,7 @@ export function readDependencies(context: RuleContext): Need[] {
 }
 
 /**
- * @param services the first definition of each service that is deployed
+ * @param services the services that are deployed
  * @param omitted the services that the user left out, because Swarm cannot run them
  */
 export function adaptStartOrder(services: readonly RuleContext[], omitted: readonly string[]): void {
@@ -84,12 +74,14 @@ export function adaptStartOrder(services: readonly RuleContext[], omitted: reado
     for (const need of all) {
       if (name === cycle?.[0] && need.service === cycle[1])
         reportNeed(
+          context,
           need,
           `The services wait for each other: ${cycle.join(' → ')}.`,
           'Remove one of these dependencies.',
         )
       else if (need.isRequired && !deployed.has(need.service) && !omitted.includes(need.service))
         reportNeed(
+          context,
           need,
           `${name} depends on ${need.service}, which ${context.stack.services.has(need.service) ? 'is not in an active profile' : 'is not defined'}.`,
           `Include ${need.service}, or set “required: false” on the dependency.`,
@@ -107,7 +99,7 @@ export function adaptStartOrder(services: readonly RuleContext[], omitted: reado
         reason: `Swarm has no start order, so Swarmdeck follows the label ${AFTER_LABEL}.`,
         switchable: false,
       })
-    dropEverywhere(context, 'depends_on')
+    dropPath(context, 'depends_on')
     if (after.length > 0 && cycle === null)
       setAssignment(ensureMap(context.node, 'deploy'), 'labels', AFTER_LABEL, formatStartOrder(after))
     if (context.stack.runOnce.has(name)) adaptMigration(context)
@@ -121,13 +113,13 @@ export function adaptStartOrder(services: readonly RuleContext[], omitted: reado
   }
 }
 
-function reportNeed({ definition, at }: Need, message: string, hint: string): void {
-  definition.stack.notes.push({
+function reportNeed({ stack }: RuleContext, { at }: Need, message: string, hint: string): void {
+  stack.notes.push({
     severity: 'error',
     code: 'dependency',
     message,
     hint,
-    place: definition.file.locate(at) ?? undefined,
+    place: stack.locate(at) ?? undefined,
   })
 }
 
@@ -147,7 +139,7 @@ function adaptMigration(context: RuleContext): void {
     ['deploy', 'restart_policy'],
     ['deploy', 'update_config'],
   ])
-    dropEverywhere(context, ...path)
+    dropPath(context, ...path)
   setKey(context.node, 'healthcheck', mapping({ disable: plainScalar('true') }))
   const deploy = ensureMap(context.node, 'deploy')
   setAssignment(deploy, 'labels', RUN_ONCE_LABEL, 'true')

@@ -8,16 +8,10 @@ function listNotes(setting: string, way: string, upstream = 'app'): string {
   app: { image: app, ${setting} }
   vpn: { image: gluetun, environment: { UPSTREAM: ${upstream} } }
 `
-  const { source } = adaptStack(
-    sourceOf({ 'compose.yml': text }),
-    'shop',
-    { 'services.app': { way } },
-    {},
-    [],
-    {
-      asProject: { origin: 'folder', isLocal: false },
-    },
-  )
+  const { source } = adaptStack(sourceOf({ 'compose.yml': text }), {
+    stack: 'shop',
+    choices: { 'services.app': { way } },
+  })
   return JSON.stringify(readProjectRecord(source)?.notes)
 }
 

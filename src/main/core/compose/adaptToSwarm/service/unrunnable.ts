@@ -1,11 +1,10 @@
 // Refuses a service that would not work as written, unless the user leaves it out or accepts the loss.
 import { joinNames } from '../../../../../shared/text/strings.ts'
-import { getPath } from '../../../../../shared/util/json.ts'
-import { keyOf, mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNodes.ts'
-import { isRepositoryUrl } from '../relativePaths.ts'
-import { definitionsOf, dropEverywhere, expandVariables, type RuleContext } from '../ruleContext.ts'
+import { mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { isRepositoryUrl } from '../../resolve/relativePaths.ts'
+import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { buildSectionOf } from './build.ts'
-import { warnIfAddressUsed } from './networking.ts'
+import { networksOf, warnIfAddressUsed } from './networking.ts'
 
 const ANY = /./
 const OTHER_CONTAINER = /^(service|container):/
@@ -13,11 +12,12 @@ const REMOTE_CONTEXT = 'a remote build context'
 
 /** Key paths, and the values that Swarm cannot provide. `*` stands for each of the service's networks. */
 const REQUIREMENTS: readonly (readonly [path: string, value: RegExp])[] = [
+  ['network_mode', OTHER_CONTAINER],
   ['devices', ANY],
   ['gpus', ANY],
   ['deploy.resources.reservations.devices', ANY],
   ['privileged', /^(true|yes|y|on)$/i],
-  ['network_mode', OTHER_CONTAINER],
+  ['net', OTHER_CONTAINER],
   ['pid', OTHER_CONTAINER],
   ['ipc', OTHER_CONTAINER],
   ['networks.*.ipv4_address', ANY],
@@ -28,12 +28,14 @@ const REQUIREMENTS: readonly (readonly [path: string, value: RegExp])[] = [
   ['build.additional_contexts', ANY],
 ]
 
-/** Returns true if the service is left out. Call it once for each service. */
+/** Returns true if the service is left out. */
 export function adaptUnrunnable(context: RuleContext): boolean {
   const found = findRequirements(context)
   const { context: folder } = buildSectionOf(context) ?? {}
   const isRemote =
-    !context.stack.project && typeof folder === 'string' && isRepositoryUrl(expandVariables(context, folder))
+    !context.stack.conversion &&
+    typeof folder === 'string' &&
+    isRepositoryUrl(expandVariables(context, folder))
   if (found.length === 0 && !isRemote) return staysOmitted(context)
   const needs = joinNames([
     ...new Set(found.map(({ label }) => label)),
@@ -55,7 +57,7 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     omit: `${name} is left out, because it needs ${needs}`,
     accept: `${name} runs without ${needs}`,
   }
-  const { way } = (found[0]?.definition ?? context).propose({
+  const { way } = context.propose({
     id,
     textFor: [],
     key: found[0]?.path[0] ?? 'build',
@@ -65,7 +67,7 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     hint: (choice) =>
       choice.way !== 'refuse'
         ? (choice.way === 'accept' && bypass) || ''
-        : context.stack.project
+        : context.stack.conversion
           ? 'The project can stay on Compose.'
           : found.some(({ path }) => path.join('.') === 'build.ssh')
             ? 'Build the image elsewhere and use “image”, or pass a token with “build.secrets”.'
@@ -74,8 +76,8 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     ways: [
       { id: 'refuse', label: 'Do not deploy the project' },
       // A conversion takes the whole project down, so it must replace all of it.
-      ...(context.stack.project ? [] : [{ id: 'omit', label: `Leave ${name} out` }]),
-      ...(isRemote || context.stack.project ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
+      ...(context.stack.conversion ? [] : [{ id: 'omit', label: `Leave ${name} out` }]),
+      ...(isRemote || context.stack.conversion ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
     ],
     report: (choice) => [
       choice.way === 'refuse' ? 'error' : choice.way === 'omit' ? 'note' : 'warning',
@@ -83,9 +85,9 @@ export function adaptUnrunnable(context: RuleContext): boolean {
     ],
     at: found[0]?.at,
   })
-  for (const { path, text, definition, at } of found) {
-    if (way === 'accept' && path[0] === 'networks') warnIfAddressUsed(definition, text, at)
-    dropEverywhere(context, ...path)
+  for (const { path, text, at } of found) {
+    if (way === 'accept' && path[0] === 'networks') warnIfAddressUsed(context, text, at)
+    dropPath(context, ...path)
   }
   return way === 'omit'
 }
@@ -120,27 +122,24 @@ function limitConsent({ stack: { choices } }: RuleContext, id: string, keys: rea
 
 /** Keys with a harmless value, such as `privileged: false`, are removed without a warning. */
 function findRequirements(context: RuleContext) {
-  const definitions = definitionsOf(context)
-  const networks = definitions
-    .flatMap(({ node }) => mapIn(node, 'networks')?.items ?? [])
-    .map(({ key }) => keyOf(key))
+  const { node } = context
+  const networks = networksOf(node)
   return REQUIREMENTS.flatMap(([pattern, unsupported]) => {
     // A conversion keeps the image that is running.
-    if (context.stack.project && pattern.startsWith('build')) return []
+    if (context.stack.conversion && pattern.startsWith('build')) return []
     return (pattern.includes('*') ? networks : ['']).flatMap((network) => {
       const path = pattern.split('.').map((key) => (key === '*' ? network : key))
-      const find = ({ node }: RuleContext) => pairOf(mapIn(node, ...path.slice(0, -1)), path.at(-1) ?? '')
-      const definition = definitions.findLast(find)
-      const value = definition && getPath(plainOf(definition.node), ...path)
+      const pair = pairOf(mapIn(node, ...path.slice(0, -1)), path.at(-1) ?? '')
+      if (pair === undefined) return []
+      const value = plainOf(pair.value)
       const text =
         typeof value === 'string' ? expandVariables(context, value) : Object.keys(value ?? {}).join()
-      if (definition === undefined) return []
       if (!unsupported.test(text)) {
-        if (unsupported !== OTHER_CONTAINER) dropEverywhere(context, ...path)
+        if (unsupported !== OTHER_CONTAINER) dropPath(context, ...path)
         return []
       }
       const label = `“${unsupported === OTHER_CONTAINER ? `${pattern}: ${text}` : pattern.replace('networks.*.', '')}”`
-      return [{ path, text, label, definition, at: find(definition)?.key }]
+      return [{ path, text, label, at: pair.key }]
     })
   })
 }

@@ -1,8 +1,9 @@
 // Replaces `volumes_from` with copies of the other service's mounts.
 import { isMap, type Node } from 'yaml'
-import { definitionsOf, type RuleContext } from '../ruleContext.ts'
+import { type RuleContext } from '../ruleContext.ts'
 import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
-import { splitMount, targetOf } from './parseMount.ts'
+import { splitMount } from '../../resolve/shortSyntax.ts'
+import { targetOf } from './parseMount.ts'
 
 /** Must run before any service's mounts are adapted, so that the original mounts are copied. */
 export function adaptVolumesFrom(context: RuleContext): void {
@@ -23,10 +24,9 @@ export function adaptVolumesFrom(context: RuleContext): void {
     switchable: false,
   })
   const mounts = seqIn(node, 'volumes') ?? list([])
-  const usedTargets = new Set(definitionsOf(context).flatMap(mountsOf).map(targetOf))
+  const usedTargets = new Set(mounts.items.map(targetOf))
   for (const [name = '', mode] of names.map((each) => each.split(':', 2))) {
-    // The last file that mounts a path wins.
-    for (const item of (context.stack.services.get(name) ?? []).toReversed().flatMap(mountsOf)) {
+    for (const item of seqIn(context.stack.services.get(name)?.node ?? null, 'volumes')?.items ?? []) {
       if (usedTargets.has(targetOf(item))) continue
       const copy = copyMount(item, mode === 'ro')
       if (copy !== null) mounts.items.push(copy)
@@ -36,8 +36,6 @@ export function adaptVolumesFrom(context: RuleContext): void {
   dropKey(node, 'volumes_from')
   if (mounts.items.length > 0) setKey(node, 'volumes', mounts)
 }
-
-const mountsOf = ({ node }: RuleContext): readonly unknown[] => seqIn(node, 'volumes')?.items ?? []
 
 function copyMount(item: unknown, readOnly: boolean): Node | null {
   if (isMap(item)) {

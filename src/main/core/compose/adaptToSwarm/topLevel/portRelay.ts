@@ -10,19 +10,11 @@ import {
   type RelayedPort,
 } from '../../../../../shared/network/portRelay.ts'
 import { STACK_LABEL } from '../../../../../shared/util/dockerLabels.ts'
-import {
-  ensureMap,
-  hasKey,
-  keyOf,
-  mapIn,
-  plainScalar,
-  setKey,
-  textsOf,
-  valueOf,
-} from '../../../../../shared/yaml/yamlNodes.ts'
+import { ensureMap, hasKey, mapIn, plainScalar, setKey } from '../../../../../shared/yaml/yamlNodes.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { uniqueName } from '../generatedNames.ts'
 import type { AdaptContext } from '../ruleContext.ts'
+import { networksOf } from '../service/networking.ts'
 
 const START = 'printf %s "$RELAY_CONFIG" >/tmp/relay.conf && exec nginx -c /tmp/relay.conf'
 
@@ -50,14 +42,15 @@ stream {
 `
 
 export function addPortRelay(stack: AdaptContext): void {
-  const { main, project, deployed } = stack
+  const { root, conversion, deployed } = stack
   // An adopted conversion's relay stays on its node, which may be the only one with the address.
-  const constraint = project?.constraint ?? (deployed?.isConverted ? deployed.pinOf('port-relay') : undefined)
+  const constraint =
+    conversion?.constraint ?? (deployed?.isConverted ? deployed.pinOf('port-relay') : undefined)
   const ports = [...new Map(stack.relayedPorts.map((port) => [formatListener(port), port])).values()]
   if (ports.length === 0) return
   const add = (kind: Parameters<typeof uniqueName>[1], preferred: string, value: object): string => {
-    const name = uniqueName(main, kind, preferred)
-    setKey(ensureMap(main, kind), name, new Document().createNode(value))
+    const name = uniqueName(root, kind, preferred)
+    setKey(ensureMap(root, kind), name, new Document().createNode(value))
     return name
   }
   // A volume in memory does not count as data.
@@ -110,10 +103,7 @@ export function addPortRelay(stack: AdaptContext): void {
 }
 
 /** Prefers a network that other stacks do not use. */
-function chooseNetwork({ services, main }: AdaptContext, service: string): string {
-  const names = (services.get(service) ?? []).flatMap(
-    ({ node }) =>
-      mapIn(node, 'networks')?.items.map(({ key }) => keyOf(key)) ?? textsOf(valueOf(node, 'networks')),
-  )
-  return names.find((name) => !hasKey(mapIn(main, 'networks', name), 'external')) ?? names[0] ?? 'default'
+function chooseNetwork({ services, root }: AdaptContext, service: string): string {
+  const names = networksOf(services.get(service)?.node ?? null)
+  return names.find((name) => !hasKey(mapIn(root, 'networks', name), 'external')) ?? names[0] ?? 'default'
 }

@@ -1,4 +1,4 @@
-// The rules for a project as a whole: its override file, its registry and its record.
+// The rules for a project as a whole: its override file, its profiles, its registry and its record.
 import { Pair, YAMLMap, type Node } from 'yaml'
 import {
   NAMED_OVERRIDE_CHOICE,
@@ -9,30 +9,69 @@ import {
 } from '../../../../../shared/compose/projectRecord.ts'
 import { list, plainScalar, quoted, dropKey } from '../../../../../shared/yaml/yamlNodes.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
-import type { RuleContext } from '../ruleContext.ts'
+import { applyProfiles } from '../../resolve/profiles.ts'
+import {
+  expandVariables,
+  propose,
+  type AdaptOptions,
+  type ProposalLog,
+  type RuleContext,
+} from '../ruleContext.ts'
 
 /** Compose reads an override file without being asked. It is usually for development, and can publish admin tools. */
-export function adaptOverride(top: RuleContext): void {
-  const { compose, asProject, project, choices } = top.stack
+export function chooseFiles(
+  log: ProposalLog,
+  compose: readonly string[],
+  { conversion, isLocal }: AdaptOptions,
+): readonly string[] {
+  const { choices } = log
   const isNamed = choices[NAMED_OVERRIDE_CHOICE]?.on === true
   if (!isNamed) delete choices[NAMED_OVERRIDE_CHOICE]
   const [main = '', override = ''] = compose
-  if (project || compose.length !== 2 || !/(^|\/)(docker-)?compose\.ya?ml$/.test(main)) return
-  if (!/(^|\/)(docker-)?compose\.override\.ya?ml$/.test(override)) return
-  const { way } = top.propose({
-    key: OVERRIDE_CHOICE,
-    effect: 'asked',
-    title: (choice) => `${override} is ${choice.way === 'in' ? 'included' : 'left out'}`,
-    reason: 'An override file is usually for development.',
-    switchable: false,
-    ways: [
-      { id: 'out', label: 'Leave it out' },
-      { id: 'in', label: 'Include it' },
-    ],
-    way: isNamed || asProject?.isLocal ? 'in' : 'out',
-    report: (choice) => (choice.way === 'out' ? ['note', 'overrideLeftOut'] : undefined),
+  if (conversion || compose.length !== 2 || !/(^|\/)(docker-)?compose\.ya?ml$/.test(main)) return compose
+  if (!/(^|\/)(docker-)?compose\.override\.ya?ml$/.test(override)) return compose
+  const { way } = propose(
+    log,
+    { path: '', service: null, node: new YAMLMap() },
+    {
+      key: OVERRIDE_CHOICE,
+      effect: 'asked',
+      title: (choice) => `${override} is ${choice.way === 'in' ? 'included' : 'left out'}`,
+      reason: 'An override file is usually for development.',
+      switchable: false,
+      ways: [
+        { id: 'out', label: 'Leave it out' },
+        { id: 'in', label: 'Include it' },
+      ],
+      way: isNamed || isLocal ? 'in' : 'out',
+      report: (choice) => (choice.way === 'out' ? ['note', 'overrideLeftOut'] : undefined),
+    },
+  )
+  return way === 'out' ? [main] : compose
+}
+
+export function chooseProfiles(top: RuleContext): void {
+  const { source, conversion, services } = top.stack
+  const expand = (text: string) => expandVariables(top, text)
+  const named = source.profiles.length > 0 ? source.profiles : expand('$COMPOSE_PROFILES').split(/\s*,\s*/)
+  applyProfiles(top.node, expand, (profile, members) => {
+    const isRunning = conversion?.services.some(({ name }) => members.includes(name))
+    const { way } = (services.get(members[0] ?? '') ?? top).propose({
+      key: 'profiles',
+      id: `profiles.${profile}`,
+      effect: 'asked',
+      title: (choice) =>
+        `The profile ${profile} is ${choice.way === 'in' ? 'included' : 'excluded'}: ${members.join(', ')}`,
+      reason: 'Its services are deployed only if the profile is included.',
+      switchable: false,
+      ways: [
+        { id: 'out', label: 'Exclude its services' },
+        { id: 'in', label: 'Include its services' },
+      ],
+      way: isRunning || named.includes(profile) || named.includes('*') ? 'in' : 'out',
+    })
+    return way === 'in'
   })
-  if (way === 'out') compose.pop()
 }
 
 export function proposeRegistry(top: RuleContext): void {

@@ -4,22 +4,12 @@ import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { nameFromPath } from '../generatedNames.ts'
-import { foldersOf, rebasePath } from '../relativePaths.ts'
 import type { RuleContext } from '../ruleContext.ts'
 import { dropKey, hasKey, setKey, textIn, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
-  rebaseFile(context)
   if (hasKey(context.node, 'content')) adaptInlineContent(context, kind, name)
   if (hasKey(context.node, 'environment')) adaptEnvironmentSource(context, kind, name)
-}
-
-function rebaseFile(context: RuleContext): void {
-  const file = textIn(context.node, 'file')
-  const [from, to] = foldersOf(context)
-  if (file === null || from === to || rebasePath(file, from, to) === file) return
-  setKey(context.node, 'file', plainScalar(rebasePath(file, from, to)))
-  context.markChanged()
 }
 
 function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
@@ -76,8 +66,7 @@ function interpolateContent(
           variableValue === `\${${name}}` ||
             (dotEnvValues.get(name) !== variableValue && mayBeSecret(name, variableValue))
     })
-    const isNested = !stack.asProject && raw.includes('{', 2)
-    if (isUnresolved || isNested || issues.some(({ kind }) => kind !== 'foreign')) {
+    if (isUnresolved || issues.some(({ kind }) => kind !== 'foreign')) {
       unresolved.add(raw)
       return raw
     }
@@ -91,7 +80,7 @@ function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs
   const { node, stack } = context
   const variableName = textIn(node, 'environment') ?? ''
   const value = stack.source.env[variableName] ?? dotEnvOf(stack.source).get(variableName) ?? null
-  const isKnown = stack.asProject !== undefined && value !== null
+  const isKnown = value !== null
   const noun = kind === 'secrets' ? 'secret' : 'config'
   const external = { id: 'external', label: `A ${noun} that already exists in the swarm` }
   const file = { id: 'file', label: `A file that contains the value of ${variableName}` }

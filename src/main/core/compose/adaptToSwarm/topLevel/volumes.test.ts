@@ -27,5 +27,5 @@ it.each(['./data', 'data', '${PWD}/data', '${PWD:-.}/data'])(
 )
 
 it('keeps a volume that binds an absolute path', () => {
-  expect(adapt(binding('/srv/data')).adaptations).toEqual([])
+  expect(dataOf(adapt(binding('/srv/data'))).volumes.data.driver_opts.device).toBe('/srv/data')
 })

@@ -20,11 +20,11 @@ import { resolveInFolder } from '../../load/paths.ts'
 export function adaptVolume(context: RuleContext, name: string): void {
   const { node, stack } = context
   const folder = boundFolder(context)
-  const { project } = stack
-  if (folder === null && project !== undefined) return
+  const { conversion } = stack
+  if (folder === null && conversion !== undefined) return
   if (folder === null && ['driver', 'driver_opts', 'external'].some((key) => hasKey(node, key))) return
   const toNodePath = (text: string | null): string =>
-    pathOnNodes(stack.stack, folder ?? '', (text ?? '').trim())
+    pathOnNodes(stack.name, folder ?? '', (text ?? '').trim())
   const { on, way, text } = context.propose({
     key: folder === null ? 'volumes' : 'driver_opts',
     idSuffix: 'driver',
@@ -57,8 +57,8 @@ export function adaptVolume(context: RuleContext, name: string): void {
       ...shareChoices(context),
       ...(folder === null ? [] : [{ id: 'bind', label: 'A folder on the node' }]),
     ],
-    way: project ? 'bind' : 'local',
-    text: project ? resolveInFolder(project.folder, folder ?? '') : '',
+    way: conversion ? 'bind' : 'local',
+    text: conversion ? resolveInFolder(conversion.folder, folder ?? '') : '',
     textFor: ['nfs', 'cifs', 'bind'],
     at: node.range === undefined || node.range === null ? undefined : node,
   })
