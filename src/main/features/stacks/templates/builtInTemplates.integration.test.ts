@@ -68,6 +68,12 @@ it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   },
 )
 
+it('places Traefik on a manager, because it needs the swarm’s API', async () => {
+  expect(servicesOf(await fill('traefik'))[0]?.deploy?.placement?.constraints).toContain(
+    'node.role == manager',
+  )
+})
+
 it('plans the starter stack without a warning, unless its database is published', async () => {
   const findingsOf = async (source: StackSource) => {
     const input = { connectionId, stack: 'new', source, prune: false, resolveImage: 'never' } as const

@@ -73,12 +73,12 @@ export async function fillTemplate(
     { answers, previousValues, address: reachable ? toUrlHost(reachable) : '', freePort },
     signal,
   )
-  // A built-in template is a stack file.
-  const adapted = pinTemplate(
-    entry.catalogue === '' ? rendered.source : translateTemplate(rendered, stack, previousCompose),
+  const translated = translateTemplate(rendered, {
     stack,
-    answers.node,
-  )
+    isBuiltIn: entry.catalogue === '',
+    previousCompose,
+  })
+  const adapted = pinTemplate(translated, stack, answers.node)
   const exposed = withSites(
     hasCustomLogDriver ? adapted : withLogLimits(adapted),
     stack,
