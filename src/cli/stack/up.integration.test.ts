@@ -41,6 +41,17 @@ test('names the stack as Compose does', async () => {
   expect((await project.plan('-p given')).services).toEqual(['given_web'])
 })
 
+test('reports an error in the last file that sets the key', async () => {
+  const project = create({
+    'compose.yaml': `include: [jobs.yaml]\n${web('    stop_grace_period: 1s\n')}`,
+    'jobs.yaml': '\n\nservices:\n  jobs: { image: nginx, ports: [http] }',
+    'prod.yaml': 'services:\n  web:\n    stop_grace_period: soon',
+  })
+  const { err } = await project.run('up --dry-run -f compose.yaml -f prod.yaml')
+  expect(err).toMatch(/soon.*prod\.yaml:3/)
+  expect(err).toMatch(/http.*jobs\.yaml:4/)
+})
+
 test('takes variables from the shell, then from --env-file or else .env', async () => {
   const environment = '    environment: { A: "${A:-unset}", URL: "${URL:-unset}" }\n'
   const project = create({

@@ -126,3 +126,51 @@ test('an edited project shows each difference as a conflict, once', async () => 
   expect(await update('second', choices)).toMatchObject({ ...expected, mode: 'second' })
   expect(await update('third')).toMatchObject({ ...expected, mode: 'third', conflicts: [] })
 })
+
+test.each([
+  ['unedited', '', false, []],
+  ['unedited, after a force push', '', true, []],
+  ['edited', '    user: app\n', false, ['services.jobs.user']],
+])('a project with an included file becomes one file: %s', async (_, edit, isBaseMissing, expected) => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const location = { url: repository.url, ref: '', path: '' }
+  const service = (name: string, tag: number) => `services:\n  ${name}:\n    image: ${name}:${tag}\n`
+  const [restart, policy] = [
+    '    restart: always\n',
+    '    deploy:\n      restart_policy:\n        condition: any\n',
+  ]
+  repository.commit('Start', {
+    'compose.yaml': `include: [jobs.yaml]\n${service('web', 1)}${restart}`,
+    'jobs.yaml': service('jobs', 1) + restart,
+  })
+  const { source: committed } = await readRepository(location, git, signal)
+  const asVersion03 = (more: string): GitSource => ({
+    ...committed,
+    compose: ['compose.yaml', 'jobs.yaml'],
+    files: [
+      ['compose.yaml', `${service('web', 1)}${policy}x-swarmdeck:\n  origin: "git"\n`],
+      ['jobs.yaml', service('jobs', 1) + policy + more],
+    ].map(([path = '', text]) => ({ path, text: `version: "3.8"\n${text}`, encoding: 'utf8' })),
+  })
+  const commit = isBaseMissing ? 'f'.repeat(40) : committed.git.commit
+  const deployed = {
+    ...asVersion03(edit),
+    git: { ...committed.git, commit, composeDigest: digestComposeFiles(asVersion03('')) },
+  }
+  repository.commit('Change', { 'jobs.yaml': service('jobs', 2) + restart })
+  const translate = (each: GitSource): GitSource => ({
+    ...each,
+    ...translateProject(each, { stack: 'shop', deployed }).source,
+  })
+  const options = { stack: 'shop', variables: {}, git, signal, translate, mayDiffer: async () => false }
+
+  const { source, conflicts } = await fetchNewestFiles(deployed, location, options)
+
+  expect(conflicts.map(({ key }) => key)).toEqual(expected)
+  expect(source.compose).toEqual(['compose.yaml'])
+  expect(loadStack(source).file?.services.map(({ image, user }) => [image, user])).toEqual([
+    ['web:1', undefined],
+    ['jobs:2', edit ? 'app' : undefined],
+  ])
+})

@@ -263,6 +263,13 @@ describe('a later deploy', () => {
     expect(translate(services, {}, { deployed: next.source }).mounts).toEqual({ web: 'nas' })
   })
 
+  it('keeps the volume of an included file’s path, whose folder an earlier version left out', () => {
+    const included = [web('./shop/notes:/app/notes')]
+    const mountsAfter = (deployed: StackSource) => translate(included, {}, { deployed }).mounts
+    expect(mountsAfter(asVersion03(first))).toEqual({ web: 'notes' })
+    expect(mountsAfter(first)).toEqual({ web: 'shop_notes' })
+  })
+
   it('follows a new source or a new choice', () => {
     const deployed = toShare(first)
     expect(translate([web('./pages:/app/notes')], {}, { deployed }).mounts).toEqual({ web: 'pages' })
