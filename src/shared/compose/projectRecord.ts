@@ -81,14 +81,25 @@ const projectRecord = z.object({
 })
 export type ProjectRecord = z.infer<typeof projectRecord>
 
-/** Returns null for an ordinary stack file. */
+/** By the file's text. One deploy reads the record in many places, and each read would parse the whole file. */
+const recentRecords = new Map<string, ProjectRecord | null>()
+const MAX_RECENT_RECORDS = 8
+
+/** Returns null for an ordinary stack file. Callers share the result, so they must not change it. */
 export function readProjectRecord({
   files,
   compose,
 }: Pick<StackSource, 'files' | 'compose'>): ProjectRecord | null {
   const file = files.find(({ path }) => path === compose[0])
   if (file?.text.includes(PROJECT_KEY) !== true) return null
-  const { root } = new YamlFile(file.path, file.text)
+  if (!recentRecords.has(file.text)) recentRecords.set(file.text, parseRecord(file.text))
+  const [oldest = ''] = recentRecords.keys()
+  if (recentRecords.size > MAX_RECENT_RECORDS) recentRecords.delete(oldest)
+  return recentRecords.get(file.text) ?? null
+}
+
+function parseRecord(text: string): ProjectRecord | null {
+  const { root } = new YamlFile('', text)
   const written = plainOf(valueOf(root, PROJECT_KEY))
   const builds = projectRecord.safeParse(written).data?.builds
   // Outside the builds, each dollar sign is escaped.

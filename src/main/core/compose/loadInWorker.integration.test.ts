@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
-import { checkInWorker, loadInWorker } from './loadInWorker.ts'
+import { checkInWorker, createStackLoader, loadInWorker } from './loadInWorker.ts'
 import { loadStack } from './loadStack.ts'
 
 const service = (index: number): string =>
@@ -35,4 +35,11 @@ it('skips a request that is aborted while queued', async () => {
   stop.abort(new Error('typed on'))
   await expect(second).rejects.toThrow('typed on')
   await expect(first).resolves.toMatchObject({ problems: [] })
+})
+
+it('a loader reuses a result only for equal files and variables', async () => {
+  const [load, { signal }] = [createStackLoader(), new AbortController()]
+  const first = await load(source, signal)
+  expect(await load(structuredClone(source), signal)).toBe(first)
+  expect((await load({ ...source, env: { TAG: '2' } }, signal)).file?.services[0]?.image).toBe('nginx:2')
 })

@@ -2,6 +2,7 @@
 // thread.
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import type { StackCheck, StackSource } from '../../../shared/model/swarm/stack.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
@@ -28,6 +29,19 @@ export interface LoadRequest {
  */
 export const loadInWorker = (source: StackSource, signal: AbortSignal): Promise<LoadResult> =>
   load({ source, onlyCheck: false }, signal)
+
+export type StackLoader = typeof loadInWorker
+
+/** Returns a `loadInWorker` that loads equal files only once. It holds their secrets, so keep it only for one request. */
+export function createStackLoader(): StackLoader {
+  const results = new Map<StackSource, LoadResult>()
+  return async (source, signal) => {
+    for (const [earlier, result] of results) if (isDeepStrictEqual(earlier, source)) return result
+    const result = await loadInWorker(source, signal)
+    results.set(source, result)
+    return result
+  }
+}
 
 export const checkInWorker = async (source: StackSource, signal: AbortSignal): Promise<StackCheck> =>
   (await load({ source, onlyCheck: true }, signal)).check

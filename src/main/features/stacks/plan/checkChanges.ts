@@ -22,15 +22,11 @@ export async function checkChanges(
   observed: ObservedSwarm,
   deps: PlanDeps,
   options: PlanOptions,
-  signal: AbortSignal,
 ) {
-  const { services, removed } = changes
-  const context = { ...deps, state: observed.state, signal }
-  const proposal = proposeDeploy(
-    services,
-    services.map(({ item }) => item),
-    removed,
-  )
+  const { services, items, removed } = changes
+  const { engine, logins, imageCache, signal } = deps
+  const context = { ...deps, state: observed.state }
+  const proposal = proposeDeploy(services, items, removed)
   const projectServices = listProjectServices(changes, proposal, options, observed.liveRevisions)
   const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {
     ...context,
@@ -50,7 +46,7 @@ export async function checkChanges(
     isPreview: options.isUnattended !== true,
     readVolumes: async () => observed.inspection.volumes,
     lookUpImage: async (image) =>
-      (await lookUpImages(deps.engine, [image], deps.logins, signal, deps.imageCache)).get(image) ?? null,
+      (await lookUpImages(engine, [image], logins, signal, imageCache)).get(image) ?? null,
     replacedProject: options.replacedProject,
     newNetworks: changes.networks.desired.map(toAddressPool),
     otherPorts: [

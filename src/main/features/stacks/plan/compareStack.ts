@@ -17,12 +17,7 @@ import { planVolumes } from './planVolumes.ts'
 
 export type StackChanges = Awaited<ReturnType<typeof compareStack>>
 
-export async function compareStack(
-  observed: ObservedSwarm,
-  deps: PlanDeps,
-  options: PlanOptions,
-  signal: AbortSignal,
-) {
+export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, options: PlanOptions) {
   const { requests, live, stackServices, state, nodes, inspection } = observed
   const { stack, file, files, listings, rollbackTarget } = options
   const networks = planNetworks(requests.networks, live.networks, stack, { nodes })
@@ -52,9 +47,9 @@ export async function compareStack(
   const imageChanges = (rollbackTarget === undefined ? draft : []).flatMap(({ live: existing, spec }) =>
     existing === null ? [] : { id: existing.id, current: imageOf(existing.spec), requested: imageOf(spec) },
   )
-  const localBuilds = await compareLocalBuilds(imageChanges, deps, signal)
+  const localBuilds = await compareLocalBuilds(imageChanges, deps, deps.signal)
   const compared = localBuilds.size === 0 ? draft : planServices({ ...input, builds: localBuilds })
-  const migrations = await planMigrations(compared, options, deps, signal)
+  const migrations = await planMigrations(compared, options, deps, deps.signal)
   const services = migrations.services.map((each) =>
     rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
   )

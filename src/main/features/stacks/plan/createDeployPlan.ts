@@ -34,19 +34,15 @@ export interface PlanOptions extends PlanRequest {
   readonly findings: readonly PlanFinding[]
 }
 
-export type PlanDeps = Omit<Planning, 'request' | 'file' | 'signal'>
+export type PlanDeps = Omit<Planning, 'request' | 'file'>
 
 /**
  * Throws AppError `compose.invalid` if the file cannot be converted to Docker specs. Docker errors are passed on.
  */
-export async function createDeployPlan(
-  deps: PlanDeps,
-  options: PlanOptions,
-  signal: AbortSignal,
-): Promise<PendingPlan> {
-  const observed = await observeSwarm(deps, options, signal)
-  const changes = await compareStack(observed, deps, options, signal)
-  const checked = await checkChanges(changes, observed, deps, options, signal)
+export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Promise<PendingPlan> {
+  const observed = await observeSwarm(deps, options)
+  const changes = await compareStack(observed, deps, options)
+  const checked = await checkChanges(changes, observed, deps, options)
 
   const { connectionId, stack, file, source, prune } = options
   const { built, resolveImage, ports } = observed

@@ -22,12 +22,12 @@ import type { LiveSwarm } from './readLiveSwarm.ts'
 
 export type ObservedSwarm = Awaited<ReturnType<typeof observeSwarm>>
 
-export async function observeSwarm(deps: PlanDeps, options: PlanOptions, signal: AbortSignal) {
-  const { engine, logins } = deps
+export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
+  const { engine, logins, signal } = deps
   const { stack, rollbackTarget } = options
   const resolveImage = options.keepImages === true ? 'changed' : options.resolveImage
   const requestsFromFile = stackRequests(options.file, stack, engine.apiVersion)
-  const live = await withStartingTasks(deps, stack, signal)
+  const live = await withStartingTasks(deps, stack)
   const pinnedImages =
     rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
   const scaled = withCurrentReplicas(
@@ -95,11 +95,7 @@ const taskRecord = z.looseObject({ ServiceID: z.string() })
  * Adds tasks that are still starting to the running count from GET /services. Otherwise, a service that is
  * starting would look as if its tasks had exited.
  */
-async function withStartingTasks(
-  { engine, live }: PlanDeps,
-  stack: string,
-  signal: AbortSignal,
-): Promise<LiveSwarm> {
+async function withStartingTasks({ engine, live, signal }: PlanDeps, stack: string): Promise<LiveSwarm> {
   const underReplicated = live.services.filter(
     ({ stack: owner, status }) => owner === stack && status.running < status.desired,
   )
@@ -107,16 +103,12 @@ async function withStartingTasks(
   const filters = { service: underReplicated.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
   const about = `the tasks of ${stack}`
   const tasks = await listTasks(engine, signal, { filters, about })
-  const counts = new Map<string, number>()
-  for (const task of tasks) {
-    const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')
-    counts.set(id, (counts.get(id) ?? 0) + 1)
-  }
+  const byService = Map.groupBy(tasks, (task) => parseRecord(taskRecord, task, 'a task').ServiceID)
   return {
     ...live,
     services: live.services.map((service) =>
       underReplicated.includes(service)
-        ? { ...service, status: { ...service.status, running: counts.get(service.id) ?? 0 } }
+        ? { ...service, status: { ...service.status, running: byService.get(service.id)?.length ?? 0 } }
         : service,
     ),
   }

@@ -7,7 +7,8 @@ import type {
   StackPlan,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
-import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import { createStackLoader } from '../../../core/compose/loadInWorker.ts'
+import type { LoadResult } from '../../../core/compose/loadStack.ts'
 import { findDeclaration } from '../fileSync/findDeclaration.ts'
 import { createFindingLocator } from './locateFinding.ts'
 import { maskItems, findSecretValues } from '../revisions/maskVariables.ts'
@@ -42,20 +43,21 @@ export async function planSource(
   request: PlanRequest,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
-  const load = (source: StackSource) => loadValidFiles({ ...request, source }, signal)
-  const checked = await load(request.source)
+  const { loader = createStackLoader() } = request
+  const load = async (source: StackSource) => assertValid(await loader(source, signal), request)
+  await load(request.source)
   const named = await nameBuilds(request.source, { ...request, git: context.stacks.git }, signal)
-  const original = named.source === request.source ? checked : await load(named.source)
+  const original = await load(named.source)
   const planning = await startPlanning(context, request, original.file, signal)
 
-  const versioned = await chooseObjectVersions(planning, named.source)
+  const versioned = await chooseObjectVersions(planning, named.source, loader)
   // The editor does not show the pins, so line numbers must refer to the files without them.
-  const unpinned = versioned.source === named.source ? original : await load(versioned.source)
+  const unpinned = await load(versioned.source)
 
   const isProject = request.rollbackTarget === undefined && readProjectRecord(named.source) !== null
   const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
   const edited = pinned?.source ?? versioned.source
-  const { file } = edited === versioned.source ? unpinned : await load(edited)
+  const { file } = await load(edited)
 
   const { source, fileFingerprints } = removeSecretValues(planning, edited, file, versioned.requested)
   const options: PlanOptions = {
@@ -81,7 +83,7 @@ export async function planSource(
       ]),
     ],
   }
-  const compared = await createDeployPlan(planning, options, signal)
+  const compared = await createDeployPlan(planning, options)
   const planned = await checkReplacement({ ...compared, replacement: request.replacement }, signal)
 
   const plan = toReviewablePlan(planning, planned, { file, source: versioned.source, check: unpinned.check })
@@ -126,8 +128,7 @@ function toReviewablePlan(
   }
 }
 
-async function loadValidFiles(request: PlanRequest, signal: AbortSignal) {
-  const { file, problems, check } = await loadInWorker(request.source, signal)
+function assertValid({ file, problems, check }: LoadResult, request: PlanRequest) {
   const usedNames = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
   if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
   const errors = problems.filter(({ severity }) => severity === 'error')

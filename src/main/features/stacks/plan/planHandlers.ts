@@ -5,7 +5,7 @@ import { mayCreateHostFolders } from '../../../core/actions/newHostFolder.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
 import { renderForDiff } from '../../../core/compose/export/renderForDiff.ts'
-import { checkInWorker, loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import { checkInWorker, createStackLoader, loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { loadStackRequests, compareRequests } from '../revisions/compareRevisions.ts'
 import type { MergedSource } from '../files/mergeStackFiles.ts'
@@ -126,8 +126,9 @@ export function stackPlanHandlers({
         await checkInWorker(withVisibleVariables(source, stacks, caller), signal),
         source,
       ),
-    plan: (request, call) =>
-      planRepeatably(
+    plan: (request, call) => {
+      const loader = createStackLoader()
+      return planRepeatably(
         async (signal, isBuilt) => {
           const resolved = withInheritedVariables(request.source, stacks)
           const context = await getPlanContext(request.connectionId, signal)
@@ -151,13 +152,15 @@ export function stackPlanHandlers({
               mayReadFolder,
               rebuild: request.rebuild && !isBuilt,
               replacement,
+              loader,
             },
             signal,
           )
         },
         call.signal,
         request.unreviewed,
-      ),
+      )
+    },
     planStorage: async (request, { signal }) =>
       planServiceStorage(await getPlanContext(request.connectionId, signal), request, signal),
     planRevision: (request, call) =>

@@ -1,6 +1,7 @@
 // The phases of a plan that read the deployed stack and edit its files, before the two are compared.
 import type { StackPlan, StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import type { StackLoader } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -61,6 +62,8 @@ export interface PlanRequest {
   readonly storageNodes?: StorageChoices | undefined
   readonly replacedProject?: ProjectOnNode | undefined
   readonly replacement?: Replacement | undefined
+  /** Pass the same loader to repeat a plan without loading its files again. */
+  readonly loader?: StackLoader
 }
 
 export interface PlanContext {
@@ -116,7 +119,7 @@ export async function startPlanning(
 }
 
 /** Keeps rotated secrets in use, and gives changed secrets and configs a new name. */
-export async function chooseObjectVersions(planning: Planning, source: StackSource) {
+export async function chooseObjectVersions(planning: Planning, source: StackSource, load: StackLoader) {
   const { engine, stacks, request, file, live, history, fingerprints, signal } = planning
   const { stack, connection, secretBaseline } = request
   const access = { engine, isReadOnly: connection?.readOnly === true }
@@ -133,12 +136,13 @@ export async function chooseObjectVersions(planning: Planning, source: StackSour
       hadValue: (version, data) =>
         isSecretFileUnchanged(version, data, { history, marks: stacks.marks, live, values }),
     }))
+  const current = kept?.source ?? source
   const versioned =
     request.versionObjects && connection
-      ? await versionConfigsAndSecrets(engine, connection, stack, kept?.source ?? source, live, signal)
+      ? await versionConfigsAndSecrets(planning, connection, current, await load(current, signal))
       : undefined
   return {
-    source: versioned?.source ?? kept?.source ?? source,
+    source: versioned?.source ?? current,
     findings: kept?.findings ?? [],
     requested: kept?.requested,
     matchingIds: versioned?.matchingIds,

@@ -13,25 +13,24 @@ import {
 } from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
-import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import type { LoadResult } from '../../../core/compose/loadStack.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
 import { hasSecretValue } from './compareSecretValue.ts'
-import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
+import type { Planning } from './planningPhases.ts'
+import type { LiveObject } from './readLiveSwarm.ts'
 
 /**
  * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the
  * comparison sends an update request. Errors from Docker are passed on.
  */
 export async function versionConfigsAndSecrets(
-  engine: Engine,
+  { engine, live, signal, request }: Planning,
   connection: Pick<Connection, 'name' | 'readOnly'>,
-  stack: string,
   original: StackSource,
-  live: LiveSwarm,
-  signal: AbortSignal,
+  { file }: LoadResult,
 ) {
-  const { file } = await loadInWorker(original, signal)
+  const { stack } = request
   const matchingIds = new Set<string>()
   const renamed = new Map<string, string>()
   let source = original
