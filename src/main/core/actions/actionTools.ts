@@ -296,6 +296,8 @@ export interface FoundVolume {
   readonly passwordMark: string
   /** The digest of a project's files, if they were copied into the volume. */
   readonly folderDigest?: string | undefined
+  /** The container that copies those files, if it has not finished. */
+  readonly fillHelper?: string | undefined
 }
 
 /** Volumes by node ID. Unreachable nodes have no entry. */

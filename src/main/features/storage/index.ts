@@ -20,7 +20,11 @@ export {
   type RunScript,
 } from './mounts/checkShareMount.ts'
 export { mountPoint, parseOwner, PRINT_OWNER } from './shareTest/testScript.ts'
-export { createVolumeWithFiles, type FillVolumeOptions } from './volumes/createVolumeWithFiles.ts'
+export {
+  createVolumeWithFiles,
+  toFillHelperName,
+  type FillVolumeOptions,
+} from './volumes/createVolumeWithFiles.ts'
 export { withStackFiles } from './migration/migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mounts/mountVolume.ts'
 export { createMoveFeature } from './moveService/moveFeature.ts'

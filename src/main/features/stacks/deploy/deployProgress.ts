@@ -45,11 +45,8 @@ function describeSuccess({ plan }: PendingPlan, services: number): string {
   if (changed === 0 && plan.folders === undefined) return 'No changes'
   if (services === 0) return 'The stack is up to date'
   const serviceCount = plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'remove').length
-  return serviceCount === 1
-    ? 'The service is up to date'
-    : serviceCount === 2
-      ? 'Both services are up to date'
-      : `All ${serviceCount} services are up to date`
+  if (serviceCount === 1) return 'The service is up to date'
+  return `${serviceCount === 2 ? 'Both' : `All ${serviceCount}`} services are up to date`
 }
 
 /** Describes the failures, the number of converged services, and what the other services are waiting for. */

@@ -67,12 +67,11 @@ export function runDeploySteps(
   }
   const replacement = pending.replacement?.start(pending, tools.logins)
   const steps = inPhases(listPhases(run, replacement?.steps ?? []))
+  const { changed } = order
   const summary: StepsSummary = {
     now: () =>
-      order.changed.length === 0 || run.unchangedResult !== undefined
-        ? null
-        : describeProgress(order.changed, run),
-    done: () => describeOutcome(pending, order.changed, run),
+      changed.length > 0 && run.unchangedResult === undefined ? describeProgress(changed, run) : null,
+    done: () => describeOutcome(pending, changed, run),
     describeState: () =>
       `${replacement?.mayBeDown() ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${run.requests.summarize()}`,
   }

@@ -23,7 +23,7 @@ export async function checkChanges(
   deps: PlanDeps,
   options: PlanOptions,
 ) {
-  const { services, items, removed } = changes
+  const { services, items, removed, keptOrphans } = changes
   const { engine, logins, imageCache, signal } = deps
   const context = { ...deps, state: observed.state }
   const proposal = proposeDeploy(services, items, removed)
@@ -35,9 +35,8 @@ export async function checkChanges(
       options.createFolders === true && !options.findings.some(({ code }) => code === 'compose.relativeBind'),
     retried: findRetriedServices(deps.history),
   })
-  const remaining = observed.live.services.filter(
-    ({ name }) => ![...services, ...removed].some((each) => each.name === name),
-  )
+  const replaced = new Set([...services, ...removed].map(({ name }) => name))
+  const remaining = observed.live.services.filter(({ name }) => !replaced.has(name))
   const checked = { ...proposal, projectServices }
   const preflight = await runPreflight(checked, {
     ...context,
@@ -68,10 +67,7 @@ export async function checkChanges(
       ...listFindings(changes, observed, preflight, options),
       ...options.findings,
       ...folderFindings,
-      ...checks.findOrphanedServices(
-        changes.keptOrphans.map(({ name }) => name),
-        options.prune,
-      ),
+      ...checks.findOrphanedServices(keptOrphans, options.prune),
     ],
   }
 }

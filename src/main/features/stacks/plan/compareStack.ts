@@ -84,7 +84,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     services,
     localBuilds,
     removed,
-    keptOrphans,
+    keptOrphans: keptOrphans.map(({ name }) => name),
     findings: {
       objects: [...networks.findings, ...secrets.findings, ...configs.findings],
       migrations: migrations.findings,

@@ -36,9 +36,7 @@ export interface PlanOptions extends PlanRequest {
 
 export type PlanDeps = Omit<Planning, 'request' | 'file'>
 
-/**
- * Throws AppError `compose.invalid` if the file cannot be converted to Docker specs. Docker errors are passed on.
- */
+/** Throws AppError `compose.invalid` if the file cannot be converted to Docker specs. */
 export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Promise<PendingPlan> {
   const observed = await observeSwarm(deps, options)
   const changes = await compareStack(observed, deps, options)

@@ -18,6 +18,14 @@ const containers = [
   { Id: 'a', Names: ['/nginx'], State: 'running', Ports: [published(80), published(80), published(81)] },
   { Id: 'b', Names: ['/old'], State: 'exited', Ports: [published(80)] },
   { Id: 'c', Names: ['/inner'], State: 'running', Ports: [{ PrivatePort: 80, Type: 'tcp' }] },
+  // Version 0.3 gave its helpers random names, and left them behind also after a complete fill.
+  ...Object.entries({ shop_data: 'swarmdeck-fill-shop_data', other: 'happy_turing' }).map(([Name, name]) => ({
+    Id: name,
+    Names: [`/${name}`],
+    State: 'created',
+    Labels: { 'swarmdeck.volume-copy': Name },
+    Mounts: [{ Type: 'volume', Name }],
+  })),
 ]
 
 /** Only node1 responds. The other nodes hang. */
@@ -54,6 +62,14 @@ it('lists containers once per node for both volumes and ports', async () => {
   expect([...volumes.keys()]).toEqual(['node1'])
   expect(volumes.get('node1')).toMatchObject([{ name: 'shop_data' }])
   expect(holders.get('node1')).toEqual([{ container: 'nginx', service: null, port: '80/tcp' }])
+})
+
+it('finds the helper of an unfinished fill', async () => {
+  const { volumes } = await inspect(['shop_data', 'other'], [])
+  expect(volumes.get('node1')?.map(({ fillHelper }) => fillHelper)).toEqual([
+    'swarmdeck-fill-shop_data',
+    undefined,
+  ])
 })
 
 it('uses a short timeout if only ports are checked, and sends no requests for an empty query', async () => {

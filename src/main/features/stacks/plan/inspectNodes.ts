@@ -4,7 +4,12 @@ import { folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedN
 import type { ActionTools, FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { stackOf } from '../../../core/docker/fieldSchemas.ts'
-import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../../storage/index.ts'
+import {
+  listNodeContainers,
+  listNodeVolumes,
+  toFillHelperName,
+  type EngineContainer,
+} from '../../storage/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { optionsWithDriver } from './desiredVolumes.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -164,13 +169,12 @@ export async function inspectNodes(
     )
     volumes.set(
       id,
-      nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
+      nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels, users }) => {
         const owner = stackOf(labels)
         if (owner !== stack && !names.has(name)) return []
-        const folderDigest = labels[folderDigestLabel]
-        return [
-          { name, stack: owner, options: optionsWithDriver(driver, options), passwordMark, folderDigest },
-        ]
+        const fillHelper = users.find((each) => each.name === toFillHelperName(name))?.name
+        const fill = { folderDigest: labels[folderDigestLabel], fillHelper }
+        return { name, stack: owner, options: optionsWithDriver(driver, options), passwordMark, ...fill }
       }),
     )
   }

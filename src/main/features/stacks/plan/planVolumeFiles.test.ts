@@ -64,6 +64,23 @@ test('copies a folder’s files into its new volume on the service’s node', ()
   expect(planVolumeFiles([item('leave')], [web], { files, compose: [] }, nodes, seen).fills).toEqual([])
 })
 
+test('refuses a volume whose first fill has not finished, and does not overwrite it', () => {
+  const plan = (fillHelper?: string) => {
+    const volume = { name: 'shop_site', stack: 'shop', options: {}, passwordMark: '', fillHelper }
+    return planVolumeFiles(
+      [item('leave')],
+      [web],
+      { files, compose: [] },
+      nodes,
+      new Map([['id-node2', [volume]]]),
+    )
+  }
+  const { fills, findings } = plan('helper')
+  expect([fills, findings]).toMatchObject([[], [{ severity: 'error', code: 'plan.volumeIncomplete' }]])
+  expect(findings[0]?.hint).toContain('“docker rm helper && docker volume rm shop_site” on node2')
+  expect(plan().findings).toEqual([])
+})
+
 test('warns if a volume will start without its files', () => {
   const messages = (...rest: [typeof files, typeof seen]) =>
     planVolumeFiles([item('create')], [web], { files: rest[0], compose: [] }, nodes, rest[1]).findings.map(

@@ -184,7 +184,8 @@ function planFirstFill(volume: FolderVolume): Fill {
   if (item.verb !== 'create') {
     // Version 0.3 also copied untracked files. A revision stores no files, so a rollback has nothing to compare.
     const current = listing.read === 'none' ? [] : [digest, digestFiles(inFolder(volume.files, folder))]
-    return { files, nodes: [], labels, problem: hasContent ? checkDigests(volume, current) : undefined }
+    const problem = checkFirstFill(volume) ?? (hasContent ? checkDigests(volume, current) : undefined)
+    return { files, nodes: [], labels, problem }
   }
   // A project's empty volume gets the digest too, so that a later deploy notices new tracked files.
   const nodes = volume.nodes.filter(({ id }) => (files.length > 0 || volume.isProject) && nodeVolumes.has(id))
@@ -209,6 +210,19 @@ function planFirstFill(volume: FolderVolume): Fill {
     problem: unreachable ?? (untracked || !hasContent ? missingFiles : undefined),
   }
 }
+
+/** The volume is not filled again, because something else may have written to it since. */
+const checkFirstFill = ({ item, folder, nodes, nodeVolumes }: FolderVolume): Problem | undefined =>
+  nodes.flatMap(({ id, hostname }): Problem | [] => {
+    const helper = nodeVolumes.get(id)?.find(({ name }) => name === item.name)?.fillHelper
+    if (helper === undefined) return []
+    return {
+      severity: 'error',
+      code: 'plan.volumeIncomplete',
+      message: `The volume ${item.name} is incomplete, because a deploy has not finished copying ${folder} into it.`,
+      hint: `If that deploy was interrupted, run “docker rm ${helper} && docker volume rm ${item.name}” on ${hostname}, and deploy again. To keep the volume as it is, run only the first command.`,
+    }
+  })[0]
 
 function checkDigests(volume: FolderVolume, current: readonly string[]): Problem | undefined {
   const digests = [...volume.nodeVolumes.keys()].flatMap((id) => findDigest(volume, id) ?? [])

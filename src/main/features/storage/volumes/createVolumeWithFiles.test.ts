@@ -4,15 +4,34 @@ import { createVolumeWithFiles } from './createVolumeWithFiles.ts'
 
 const labels = { 'swarmdeck.folder-digest': 'abc' }
 
-/** Returns the changes that the node received. */
-async function fill(existing: object | null, { isCopy = false, status = 200 } = {}) {
+interface Options {
+  readonly isCopy?: boolean
+  readonly hasHelper?: boolean
+  /** The change that Docker refuses. */
+  readonly fails?: string
+}
+
+const CHANGES: Readonly<Record<string, string>> = {
+  'POST /volumes/create': 'create volume',
+  'POST /containers/create': 'create helper',
+  'PUT /containers/swarmdeck-fill-db/archive': 'upload',
+  'DELETE /containers/swarmdeck-fill-db': 'remove helper',
+  'DELETE /volumes/db': 'remove volume',
+}
+
+/** Returns the changes that the node received, followed by `throw` if the call failed. */
+async function fill(existing: object | null, { isCopy = false, hasHelper = false, fails }: Options = {}) {
+  const changes: string[] = []
   const fake = await fakeEngine(({ method, path }) => {
-    if (method === 'PUT') return { status, body: { message: 'no space left on device' } }
     if (path.includes('/containers/json')) return { body: [] }
-    if (method !== 'GET') return { body: { Id: 'helper', Name: 'db' } }
-    return existing
-      ? { body: { Name: 'db', Driver: 'local', Labels: existing } }
-      : { status: 404, body: { message: 'no such volume' } }
+    if (method === 'GET')
+      return (path.includes('/containers/') ? hasHelper : existing)
+        ? { body: { Name: 'db', Driver: 'local', Labels: existing } }
+        : { status: 404, body: { message: 'not found' } }
+    const change = CHANGES[`${method} ${path}`] ?? path
+    changes.push(change)
+    if (change === 'remove helper') hasHelper = false
+    return change === fails ? { status: 500, body: { message: 'disk error' } } : { body: { Id: 'helper' } }
   })
   onTestFinished(() => fake.close())
   const options = {
@@ -25,34 +44,35 @@ async function fill(existing: object | null, { isCopy = false, status = 200 } = 
     noCopy: false,
     mountPoints: [],
   }
-  const failed = await createVolumeWithFiles(
-    fake.engine,
-    options,
-    async () => null,
-    new AbortController().signal,
-  ).then(
-    () => false,
-    () => true,
+  await createVolumeWithFiles(fake.engine, options, async () => null, new AbortController().signal).catch(
+    () => changes.push('throw'),
   )
-  const received = (verb: string, end: string) =>
-    fake.requests.some(({ method, path }) => method === verb && path.includes(end))
-  return { failed, uploaded: received('PUT', '/archive'), removed: received('DELETE', '/volumes/db') }
+  return { changes, helper: fake.requests.find(({ path }) => path === '/containers/create')?.body }
 }
 
 test('never overwrites a volume that someone else has filled since the plan', async () => {
-  expect(await fill({})).toEqual({ failed: false, uploaded: false, removed: false })
+  expect((await fill({})).changes).toEqual([])
 })
 
-test('fills a new volume, that of an earlier attempt, and a read-only copy', async () => {
-  const filled = { failed: false, uploaded: true, removed: false }
-  expect([await fill(null), await fill(labels), await fill({}, { isCopy: true })]).toEqual([
-    filled,
-    filled,
-    filled,
-  ])
+test('a new volume never exists without its helper until it is complete', async () => {
+  expect(await fill(null)).toMatchObject({
+    changes: ['create helper', 'upload', 'remove helper'],
+    helper: { HostConfig: { Mounts: [{ Source: 'db', VolumeOptions: { Labels: labels } }] } },
+  })
 })
 
-test('removes only a new volume if the upload fails', async () => {
-  expect(await fill(null, { status: 500 })).toMatchObject({ failed: true, removed: true })
-  expect(await fill(labels, { status: 500 })).toMatchObject({ failed: true, removed: false })
+test('a retry keeps the helper of the earlier attempt, and a read-only copy gets a new one', async () => {
+  expect((await fill(labels, { hasHelper: true })).changes).toEqual(['upload', 'remove helper'])
+  const { changes } = await fill({}, { hasHelper: true, isCopy: true })
+  expect(changes).toEqual(['remove helper', 'create helper', 'upload', 'remove helper'])
+})
+
+test('if the upload fails, a new volume is removed, and another volume keeps its helper', async () => {
+  const { changes } = await fill(null, { fails: 'upload' })
+  expect(changes).toEqual(['create helper', 'upload', 'remove helper', 'remove volume', 'throw'])
+  expect((await fill(labels, { fails: 'upload' })).changes).toEqual(['create helper', 'upload', 'throw'])
+})
+
+test('fails if the helper stays, because the next plan would take the volume for incomplete', async () => {
+  expect((await fill(null, { fails: 'remove helper' })).changes.at(-1)).toBe('throw')
 })

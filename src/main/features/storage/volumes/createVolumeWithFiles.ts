@@ -4,6 +4,8 @@ import { Readable } from 'node:stream'
 import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { inspectContainer } from '../../../core/docker/api/containers.ts'
+import { orNull } from '../../../core/docker/notFound.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
 import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
@@ -30,10 +32,10 @@ export interface FillVolumeOptions {
 
 const CLEANUP_TIMEOUT_MS = 20_000
 
-/**
- * Uploads the files through a container that is never started. Safe to retry. Throws if the container's image
- * cannot be pulled, or if the volume exists with different options.
- */
+/** Docker creates a new volume together with this container. As long as it exists, the volume is incomplete. */
+export const toFillHelperName = (volume: string): string => `swarmdeck-fill-${volume}`
+
+/** Uploads the files through a container that is never started. Safe to retry. Throws if its image cannot be pulled. */
 export async function createVolumeWithFiles(
   engine: Engine,
   options: FillVolumeOptions,
@@ -41,67 +43,70 @@ export async function createVolumeWithFiles(
   signal: AbortSignal,
 ): Promise<void> {
   const { volume, files } = options
-  const isNew = await createVolume(engine, volume, signal)
-  if (files.length === 0 && !options.noCopy) return
+  if (files.length === 0 && !options.noCopy) return void (await createVolume(engine, volume, signal))
+  const existing = await inspectVolume(engine, volume.name, signal)
   // A volume with other labels is not from an earlier attempt. Someone has put data into it since the plan.
-  const labels =
-    isNew || options.isCopy ? volume.labels : (await inspectVolume(engine, volume.name, signal))?.Labels
+  const labels = existing === null || options.isCopy ? volume.labels : existing.Labels
   if (Object.entries(volume.labels).some(([name, value]) => labels?.[name] !== value)) return
+  const removeHelper = () =>
+    removeContainer(engine, toFillHelperName(volume.name), abortAfter(CLEANUP_TIMEOUT_MS))
   try {
     await upload(engine, options, registryAuth, signal)
   } catch (error) {
-    // The next deploy would take the incomplete volume for data, and never fill it.
-    if (isNew) await removeVolume(engine, volume.name, false, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
+    // An incomplete volume that stays must keep its helper.
+    if (existing === null)
+      await removeHelper()
+        .then(() => removeVolume(engine, volume.name, false, abortAfter(CLEANUP_TIMEOUT_MS)))
+        .catch(() => {})
     throw error
   }
+  await removeHelper()
 }
 
 async function upload(
   engine: Engine,
-  { volume, image, target, owner, files, mountPoints, noCopy }: FillVolumeOptions,
+  { volume, image, target, owner, files, mountPoints, noCopy, isCopy }: FillVolumeOptions,
   registryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
   const subject = `volume ${volume.name}`
+  const VolumeOptions = { NoCopy: noCopy, Labels: volume.labels }
   const body = {
     Image: image,
     Cmd: ['true'],
     Labels: { [copyLabel]: volume.name },
     HostConfig: {
       NetworkMode: 'none',
-      Mounts: [{ Type: 'volume', Source: volume.name, Target: target, VolumeOptions: { NoCopy: noCopy } }],
+      Mounts: [{ Type: 'volume', Source: volume.name, Target: target, VolumeOptions }],
     },
   }
-  const id = await createContainer(engine, body, { about: subject, logins: registryAuth }, signal)
-  try {
-    // Without the image's folder, the volume belongs to root, so the image's user needs write permission.
-    const writable = noCopy ? 0o222 : 0
-    const inParent = (path: string): string => posix.join(posix.basename(target), path)
-    const entries = files.map(({ path, text, encoding }) => {
-      const bytes = Buffer.from(text, encoding)
-      return {
-        ...createFileEntry(inParent(path), bytes, modeForContent(bytes) | writable),
-        owner,
-        mtime: new Date(),
-      }
-    })
-    const parents = noCopy ? ['.', ...files.flatMap(({ path }) => listParents(path))] : []
-    const folders = [...new Set([...parents, ...mountPoints])].map((path) => ({
-      path: inParent(path),
-      mode: 0o755 | writable,
-      content: { kind: 'folder' } as const,
-    }))
-    const archive = Readable.from(createTarStream([...folders, ...entries]))
-    await engine.docker
-      .getContainer(id)
-      .putArchive(archive, { path: posix.dirname(target), abortSignal: signal })
-  } catch (error) {
-    throw toAppError(error, subject)
-  } finally {
-    await removeContainer(engine, id, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {
-      // Ignore a failed cleanup. The leftover container is reported if someone later tries to remove the volume.
-    })
-  }
+  const name = toFillHelperName(volume.name)
+  // An earlier deploy may have mounted a copy at another path.
+  if (isCopy) await removeContainer(engine, name, signal)
+  if ((await orNull(inspectContainer(engine, name, signal))) === null)
+    await createContainer(engine, body, { about: subject, logins: registryAuth, name }, signal)
+  // Without the image's folder, the volume belongs to root, so the image's user needs write permission.
+  const writable = noCopy ? 0o222 : 0
+  const inParent = (path: string): string => posix.join(posix.basename(target), path)
+  const entries = files.map(({ path, text, encoding }) => {
+    const bytes = Buffer.from(text, encoding)
+    return {
+      ...createFileEntry(inParent(path), bytes, modeForContent(bytes) | writable),
+      owner,
+      mtime: new Date(),
+    }
+  })
+  const parents = noCopy ? ['.', ...files.flatMap(({ path }) => listParents(path))] : []
+  const folders = [...new Set([...parents, ...mountPoints])].map((path) => ({
+    path: inParent(path),
+    mode: 0o755 | writable,
+    content: { kind: 'folder' } as const,
+  }))
+  const archive = Readable.from(createTarStream([...folders, ...entries]))
+  await engine.docker
+    .getContainer(name)
+    .putArchive(archive, { path: posix.dirname(target), abortSignal: signal })
+    .catch((error: unknown) => Promise.reject(toAppError(error, subject)))
 }
 
 const listParents = (path: string): string[] =>
