@@ -72,7 +72,7 @@ const mountListing = z.object({
   /** Without Git, all files count as tracked. */
   tracked: z.array(z.string().max(4096)).max(1000),
   untracked: z.array(z.string().max(4096)).max(1000),
-  /** Symbolic links that are broken or leave the project. */
+  /** Symbolic links that are broken or leave the project, and the submodules of a clone. */
   skippedLinks: z.array(z.string().max(4096)).max(1000),
   /** Which of the files are in the source's `files`. */
   read: z.enum(['all', 'tracked', 'none']),

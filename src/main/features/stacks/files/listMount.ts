@@ -59,6 +59,8 @@ export function createMountLister(
       if (!(target?.isDirectory() ?? type.isFolder)) continue
       const entries = await readdir(realPath, { withFileTypes: true }).catch(() => null)
       contents.isComplete &&= entries !== null
+      // Git tracks no empty folders, so in a clone this is a submodule.
+      if (index.cloneRoot && entries?.length === 0) contents.skippedLinks.push({ name, realPath })
       for (const entry of entries ?? []) {
         if (entry.name === '.git' || isFileManagerFile(entry.name)) continue
         const entryPath = join(realPath, entry.name)

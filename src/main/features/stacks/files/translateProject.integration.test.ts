@@ -2,7 +2,7 @@
 import { assert, expect, onTestFinished, test } from 'vitest'
 import type { Role } from '../../../../shared/access/access.ts'
 import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
-import { UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
+import { readProjectRecord, UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
 import { contract } from '../../../../shared/contract/index.ts'
 import { localClient } from '../../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../../testing/appFixture.ts'
@@ -135,4 +135,23 @@ test('an operator cannot build from a folder on this computer', async () => {
   await expect(planAs('operator')).rejects.toMatchObject({ code: 'access.denied' })
   await expect(planAs('admin', new Set([connectionId]))).rejects.toMatchObject({ code: 'access.denied' })
   expect((await planAs('admin')).builds).toMatchObject([{ services: ['web'] }])
+})
+
+test.each([
+  ['./themes/dark:/theme', true],
+  ['./themes:/themes:ro', true],
+  ['./themes/light:/theme:ro', false],
+])('from Git, the mount %s warns about a submodule: %s', async (mount, warns) => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const compose = `services: { web: { image: nginx, volumes: ['${mount}'] } }`
+  const commit = repository.commit('Start', { 'compose.yaml': compose, 'themes/light/a.css': 'a' })
+  repository.git('update-index', '--add', '--cacheinfo', `160000,${commit},themes/dark`)
+  repository.git('commit', '-qm', 'Add a submodule')
+  const { source } = await readRepository({ url: repository.url, ref: '', path: '' }, git, signal)
+  const options = { stack: 'shop', choices: {}, env: {}, shares: [], isLocal: false }
+  const notes = readProjectRecord(translateProject(source, options).source)?.notes
+  expect(notes?.flatMap(({ severity, message }) => (severity === 'warning' ? message : []))).toEqual(
+    warns ? [expect.stringMatching(/^web: themes\/dark is left out, .* submodule/)] : [],
+  )
 })

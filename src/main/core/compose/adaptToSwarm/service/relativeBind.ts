@@ -214,8 +214,8 @@ function recordOutcome(bind: RelativeBind, { way }: Choice, { isCopy }: BindDeci
   if ((way === 'configs' || way === 'local') && listing.skippedLinks.length > 0)
     warn(
       'linkLeftOut',
-      `The link ${listing.skippedLinks[0]} is left out, because it is broken or leaves the project.`,
-      'Replace the link with the file.',
+      `${listing.skippedLinks[0]} is left out, because it is a Git submodule, or a link that is broken or leaves the project.`,
+      'Replace it with its files. A submodule is included if you build it into the image instead of mounting it.',
     )
 }
 
