@@ -116,7 +116,7 @@ function listFindings(
     ...checks.findSharedNames(services, stack, live),
     ...checks.findUncheckedBuilds(services, localBuilds),
     ...checks.findKeptCredentials(services),
-    ...checks.findKeptImages(services),
+    ...findings.keptImages,
     ...observed.findings.passwords,
     ...checks.findCronjobLabels(services, state).map(markUnrelated),
     ...findings.volumes

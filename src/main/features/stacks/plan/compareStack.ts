@@ -9,6 +9,7 @@ import { getDeployedDigests } from '../revisions/runningRevisions.ts'
 import { planMigrations } from '../startOrder/planMigrations.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import type { ObservedSwarm } from './observeSwarm.ts'
+import { findKeptImages } from './planChecks.ts'
 import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { collectDigests, planOrphanedService, planServices } from './planServices.ts'
@@ -88,6 +89,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     findings: {
       objects: [...networks.findings, ...secrets.findings, ...configs.findings],
       migrations: migrations.findings,
+      keptImages: findKeptImages(migrations.services),
       volumes: volumes.findings,
       volumeFiles: volumeFiles.findings,
       movedTags: rollbackTarget
