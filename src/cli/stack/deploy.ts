@@ -1,4 +1,4 @@
-// Confirms a plan, applies it, and reports the result.
+// Confirms a plan, builds and applies it, and reports the result.
 import type { ActionOf } from '../../shared/actions/index.ts'
 import { keepsOldFiles } from '../../shared/compose/planSummary.ts'
 import { AppError } from '../../shared/errors.ts'
@@ -20,31 +20,32 @@ interface Request {
   readonly requested?: ActionOf<'stack.deploy'>['requested']
 }
 
+/** `planChanged` means that nothing was applied, and that a new plan needs a review. */
+type Attempt =
+  | { readonly kind: 'ended'; readonly result: Result }
+  | { readonly kind: 'planChanged'; readonly message: string; readonly isBuilt: boolean }
+
 /** Returns the exit code. */
 export async function deploy(
   session: Session,
-  createPlan: () => Promise<StackPlan>,
+  createPlan: (isBuilt: boolean) => Promise<StackPlan>,
   report: Report,
   request: Request = {},
+  isBuilt = false,
 ): Promise<number> {
-  for (let current = request; ; current = { ...request, requested: undefined }) {
-    const plan = await createPlan()
-    showPlan(session, plan, report)
-    try {
-      return await applyPlan(session, plan, report, current)
-    } catch (error) {
-      if (!(error instanceof AppError && isPlanChanged(error.toData()) && canConfirm(session))) throw error
-      session.terminal.err({ text: `${error.message} Review the new plan.`, color: 'yellow' })
-    }
-  }
+  const plan = await createPlan(isBuilt)
+  showPlan(session, plan, report)
+  const attempt = await applyPlan(session, plan, request)
+  if (attempt.kind === 'ended') return showResult(session, plan, attempt.result, report)
+  session.terminal.err({ text: `${attempt.message} Review the new plan.`, color: 'yellow' })
+  return deploy(session, createPlan, report, { ...request, requested: undefined }, isBuilt || attempt.isBuilt)
 }
 
 async function applyPlan(
   session: Session,
   plan: StackPlan,
-  report: Report,
   { rollbackTarget, requested }: Request,
-): Promise<number> {
+): Promise<Attempt> {
   const { client, connectionId, options, terminal } = session
   const { stack } = plan
   const question = rollbackTarget
@@ -52,25 +53,50 @@ async function applyPlan(
     : `Deploy ${stack}?`
   if (!(await confirmPlan(session, plan, question)) || terminal.interrupt.aborted)
     throw new AppError('cancelled', 'The deploy was canceled.', { hint: 'Nothing was changed.' })
-  const deadline = session.startDeadline()
-  // Do not pass an abort signal. After an aborted call, there is no way to know whether the deploy started.
-  const started = await client.actions.run({
-    connectionId,
-    action: {
-      ...(rollbackTarget
-        ? { kind: 'stack.restore', revision: rollbackTarget.id }
-        : { kind: 'stack.deploy', requested }),
-      stack,
-      plan: plan.id,
-      acceptDataLoss: options.yes,
-      acceptOutage: options.yes,
-    },
-  })
-  // The log starts with the status, followed by warnings, such as a revision that could not be shared.
-  for (const { text } of started.log.slice(1))
+  let isBuilt = false
+  try {
+    // Do not pass an abort signal. After an aborted call, there is no way to know whether the deploy started.
+    const started = await client.actions.run({
+      connectionId,
+      action: {
+        ...(rollbackTarget
+          ? { kind: 'stack.restore', revision: rollbackTarget.id }
+          : { kind: 'stack.deploy', requested }),
+        stack,
+        plan: plan.id,
+        acceptDataLoss: options.yes,
+        acceptOutage: options.yes,
+      },
+    })
+    // The log starts with the status, followed by warnings, such as a revision that could not be shared.
+    printNewWarnings(
+      session,
+      plan,
+      started.log.slice(1).map(({ text }) => text),
+    )
+    isBuilt = plan.builds !== undefined
+    if (isBuilt) await waitForBuild(session, started)
+    return { kind: 'ended', result: await waitForDeploy(session, plan, started) }
+  } catch (error) {
+    if (!(error instanceof AppError && isPlanChanged(error.toData()) && canConfirm(session))) throw error
+    return { kind: 'planChanged', message: error.message, isBuilt }
+  }
+}
+
+function printNewWarnings({ terminal }: Session, plan: StackPlan, warnings: readonly string[]): void {
+  for (const text of warnings)
     if (!plan.findings.some(({ message }) => text.includes(message)))
       terminal.err({ text: `Warning: ${text}`, color: 'yellow' })
-  const result = await waitForDeploy(session, started, deadline)
+}
+
+async function showResult(
+  session: Session,
+  plan: StackPlan,
+  result: Result,
+  report: Report,
+): Promise<number> {
+  const { options, terminal } = session
+  const { stack } = plan
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {
     if (options.quiet) return 0
@@ -115,20 +141,46 @@ async function confirmPlan(session: Session, plan: StackPlan, question: string):
   return (await terminal.confirm?.(question)) === true
 }
 
-async function waitForDeploy(
-  { client, options, terminal }: Session,
-  started: Operation,
-  deadline: AbortSignal,
-): Promise<Result> {
+/** Prints the build's output. `--timeout` does not apply, because a build has its own limit. */
+async function waitForBuild({ client, options, terminal }: Session, started: Operation): Promise<void> {
+  const stop = (): void => void client.actions.detach({ operationId: started.id }).catch(() => {})
+  if (terminal.interrupt.aborted) stop()
+  terminal.interrupt.addEventListener('abort', stop, { once: true })
+  let [operation, last] = [started, started.log.at(-1)]
+  for await (const { operations } of client.actions.watch(undefined)) {
+    operation = operations.find(({ id }) => id === started.id) ?? operation
+    const { log, steps, state } = operation
+    // The log holds only the newest lines, and can already have those of the next steps.
+    const lines = log.slice(log.findLastIndex(({ at, text }) => at === last?.at && text === last.text) + 1)
+    const next = steps.find(({ facts }) => !facts?.isBuild)
+    const end = lines.findIndex(({ text }) => text.startsWith(`${next?.title}:`))
+    if (!options.quiet) terminal.err(...lines.slice(0, end < 0 ? undefined : end).map(({ text }) => text))
+    last = log.at(-1)
+    if (state !== 'running' || (next !== undefined && next.state !== 'waiting')) break
+  }
+  terminal.interrupt.removeEventListener('abort', stop)
+  if (operation.state === 'stopped' && isBeforeTurn(operation))
+    throw new AppError('cancelled', 'The build was stopped.')
+}
+
+async function waitForDeploy(session: Session, plan: StackPlan, started: Operation): Promise<Result> {
+  const { client, options, terminal } = session
+  const deadline = session.startDeadline()
   let operation = started
   const printed = new Map<string, string>()
-  const printStep = ({ title, state, detail }: OperationStep): void => {
+  const printStep = ({ title, state, detail, facts }: OperationStep, index: number): void => {
     const text = state === 'done' ? detail || 'Done' : detail
     // Ignore the seconds when looking for repeated lines. Otherwise a countdown would print a line per second.
     const key = text.replaceAll(/\d+ s\b/g, '')
-    if (options.quiet || text === '' || printed.get(title) === key) return
+    if (text === '' || printed.get(title) === key) return
+    // The build has printed its output. The steps between it and the deploy matter only if they have to wait.
+    const isRoutine =
+      index <= operation.steps.findIndex((each) => each.facts?.isReplan) && !printed.has(title)
     printed.set(title, key)
-    terminal.err({ text: `${title}: ${text}`, color: state === 'failed' ? 'red' : undefined })
+    if (plan.builds !== undefined && isRoutine && state !== 'running')
+      printNewWarnings(session, plan, facts?.warnings ?? [])
+    else if (!options.quiet)
+      terminal.err({ text: `${title}: ${text}`, color: state === 'failed' ? 'red' : undefined })
   }
   const watchUntil = async (isDone: () => boolean, callOptions: { signal?: AbortSignal }): Promise<void> => {
     for await (const { operations } of client.actions.watch(undefined, callOptions)) {
@@ -154,7 +206,7 @@ async function waitForDeploy(
     await watchUntil(() => false, {})
   }
   const { state, steps, error } = operation
-  if (error?.details?.['notStarted']) throw AppError.fromData(error)
+  if (error !== null && isBeforeTurn(operation)) throw AppError.fromData(error)
   const links = getLinks(operation)
   if (links !== undefined && !options.quiet) terminal.err(links)
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`

@@ -6,6 +6,7 @@ import { openDatabase } from '../../main/core/store/database.ts'
 import { contract, type Client } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { keychain, testApp, type TestApp } from '../../testing/appFixture.ts'
+import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
 import { limitDemoPulls } from '../../testing/engine/limitDemoPulls.ts'
 import { parseCommand } from '../arguments.ts'
 import { findEndpoint } from './findEndpoint.ts'
@@ -131,6 +132,18 @@ test('records a revision of a saved cluster without touching the work of other p
     { who: expect.stringContaining('command line') },
   ])
   expect(JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())).not.toContain('UNRELATED')
+})
+
+test('keeps only the variables that a project uses in its history', async () => {
+  const files = { 'compose.yaml': 'services: { web: { image: "nginx:${TAG}" } }' }
+  const project = createProjectFolder('shell', files, { env: { TAG: '2', UNRELATED: 'x' } })
+  expect(await project.run(`up -d --cluster prod --data ${join(desktop.home, 'data')}`)).toMatchObject({
+    code: 0,
+  })
+  const database = openDatabase(join(desktop.home, 'data'))
+  onTestFinished(() => database.close())
+  const stored = JSON.stringify(database.prepare(`SELECT * FROM stack_revisions WHERE stack = 'shell'`).all())
+  expect([stored.includes('TAG'), stored.includes('UNRELATED')]).toEqual([true, false])
 })
 
 test('explains, before connecting, that a password in the keychain is not available', async () => {

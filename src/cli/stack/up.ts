@@ -1,4 +1,4 @@
-// Translates the Compose project in the current folder, builds its changed images, and deploys it.
+// Resolves the Compose project in the current folder, translates it, and plans it. One operation builds and deploys it.
 import { parseBuiltImage } from '../../shared/apps/localImages.ts'
 import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
@@ -24,26 +24,14 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
     )
     const isNew = await checkOrigin(session, newest)
     const source = await translate(session, project, isNew, report)
-    const createPlan = async (rebuild = false): Promise<StackPlan> => {
-      const plan = await planFiles(session, source, rebuild)
+    const plan = async (isBuilt = false): Promise<StackPlan> => {
+      const planned = await planFiles(session, source, options.rebuild && !isBuilt)
       // The lines of the translated files are not those of the project.
-      return { ...plan, findings: plan.findings.map((each) => ({ ...each, place: null })) }
+      return { ...planned, findings: planned.findings.map((each) => ({ ...each, place: null })) }
     }
-    let plan: StackPlan | null = await createPlan(options.rebuild)
-    if (options.dryRun || plan.blocked) {
-      showPlan(session, plan, report)
-      return 0
-    }
-    if (plan.builds !== undefined) {
-      await build(session, plan)
-      plan = null
-    }
-    const nextPlan = async (): Promise<StackPlan> => {
-      const next = plan ?? (await createPlan())
-      plan = null
-      return next
-    }
-    return deploy(session, nextPlan, report, { requested: { at, revision: newest?.id } })
+    if (!options.dryRun) return deploy(session, plan, report, { requested: { at, revision: newest?.id } })
+    showPlan(session, await plan(), report)
+    return 0
   })
 }
 
@@ -81,30 +69,4 @@ async function checkOrigin(
   throw new AppError('engine.conflict', `The stack ${stack} was not deployed from a project’s folder.`, {
     hint: 'To replace its files with this project, pass --adopt, and check the plan with --dry-run first. Otherwise, pass another name with -p.',
   })
-}
-
-/** `--timeout` does not apply, because a build has its own limit. */
-async function build(
-  { client, connectionId, options, terminal }: Session,
-  { id, stack }: StackPlan,
-): Promise<void> {
-  let operation = await client.actions.run({ connectionId, action: { kind: 'stack.build', stack, plan: id } })
-  const stop = (): void => void client.actions.detach({ operationId: operation.id }).catch(() => {})
-  if (terminal.interrupt.aborted) stop()
-  terminal.interrupt.addEventListener('abort', stop, { once: true })
-  // The first line only says that the operation has started.
-  let last = operation.log.at(0)
-  for await (const { operations } of client.actions.watch(undefined)) {
-    operation = operations.find((each) => each.id === operation.id) ?? operation
-    // The log holds only the newest lines.
-    const printed = operation.log.findLastIndex(({ at, text }) => at === last?.at && text === last.text)
-    if (!options.quiet) terminal.err(...operation.log.slice(printed + 1).map(({ text }) => text))
-    last = operation.log.at(-1)
-    if (operation.state !== 'running') break
-  }
-  terminal.interrupt.removeEventListener('abort', stop)
-  if (operation.state === 'converged') return
-  throw operation.error
-    ? AppError.fromData(operation.error)
-    : new AppError('cancelled', 'The build was stopped.')
 }

@@ -41,7 +41,7 @@ export const deployStack = describeAction(
     stack: stackName,
     plan: planId,
     /**
-     * Set this if the deploy was requested before `stack.build` ran: the time, and the ID of the stack's newest
+     * Set this if the deploy was requested before it was planned: the time, and the ID of the stack's newest
      * revision then. The deploy fails instead of undoing a later request.
      */
     requested: z.object({ at: z.iso.datetime(), revision: z.string().optional() }).optional(),

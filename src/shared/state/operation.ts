@@ -141,6 +141,10 @@ const stepFacts = z.object({
   isNotStarted: z.boolean().optional(),
   /** The step follows the wait for another deploy. */
   isReplan: z.boolean().optional(),
+  /** The warnings of the plan that the step made. */
+  warnings: z.array(z.string()).optional(),
+  /** The step builds or copies images. */
+  isBuild: z.boolean().optional(),
   /** The services that the step deploys, or found broken. */
   services: z.array(z.string()).optional(),
   /** Null if a setup step applies to the whole swarm. */

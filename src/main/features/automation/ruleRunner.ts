@@ -1,5 +1,6 @@
 // Runs a rule's actions and records the result. The triggers decide when a rule runs.
 import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
+import { isNotStarted } from '../../../shared/state/deployTurn.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import {
@@ -347,7 +348,7 @@ export class Runner {
       failures.length > 1 ? `; ${failures.length} of ${pluralize(actions.length, 'action')} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
-    const hasStarted = operations.length > 0 && first.error?.details?.['notStarted'] !== true
+    const hasStarted = operations.length > 0 && !isNotStarted(first.error)
     // Count the run as skipped if someone else changed the stack before the deploy started. A later conflict
     // is a failure, because by then the commit is recorded and will not be retried.
     const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && !hasStarted

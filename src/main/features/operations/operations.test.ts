@@ -25,7 +25,7 @@ const guardSites: ActionTools['guardSites'] = async ({ services }) =>
   }
 
 /** Runs an action that has the given steps, with a site check that always fails. */
-async function run(input: object, steps: readonly Step[] = [], log: Log = () => {}) {
+async function run(input: object, steps: readonly Step[] = [], log: Log = () => {}, noteFailure = () => {}) {
   const clusters = {
     connection: () => ({ name: 'prod' }),
     snapshot: () => state,
@@ -35,7 +35,7 @@ async function run(input: object, steps: readonly Step[] = [], log: Log = () => 
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no other method is called
     clusters: clusters as unknown as Clusters,
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no other method is called
-    audit: { add: () => 1, settle: () => {}, noteFailure: () => {} } as unknown as AuditLog,
+    audit: { add: () => 1, settle: () => {}, noteFailure } as unknown as AuditLog,
     log,
     tools: () => toolsWith({ guardSites }),
     unfinished: { note: () => {}, forget: () => {} },
@@ -88,4 +88,15 @@ it.each([
 
 it('takes the stack of a service from its label, not from its name', async () => {
   expect((await run(scale)).target.stack).toBe('shop')
+})
+
+it.each([
+  [{ kind: 'stack.deploy', plan: 'p1' }, true, 0],
+  [{ kind: 'stack.deploy', plan: 'p1' }, false, 1],
+  [{ kind: 'stack.deployNewest' }, true, 1],
+])('for %j with a failed step that builds (%s), reports %i failure', async (input, isBuild, count) => {
+  const step: Step = { title: 'Step', facts: { isBuild }, run: () => expect.fail('The step failed.') }
+  const noteFailure = vi.fn()
+  await run({ ...input, stack: 'shop' }, [step], undefined, noteFailure)
+  expect(noteFailure).toHaveBeenCalledTimes(count)
 })

@@ -174,7 +174,14 @@ export class Operations {
       if (state === 'running') return
       const failed = steps.flatMap((step) => (step.state === 'failed' ? (step.facts?.services ?? []) : []))
       const services = updated.failedServices ?? failed
-      if ((state === 'failed' || state === 'rolledBack') && (caller.ruleId === undefined || accepted.version))
+      // A failed build changes no service, and the user who deployed the plan sees its error.
+      const isBuildError =
+        action.kind === 'stack.deploy' && steps.some((step) => step.state === 'failed' && step.facts?.isBuild)
+      if (
+        (state === 'failed' || state === 'rolledBack') &&
+        !isBuildError &&
+        (caller.ruleId === undefined || accepted.version)
+      )
         this.#deps.audit.noteFailure(auditId, { title, services, version: accepted.version?.() })
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))

@@ -86,7 +86,7 @@ async function startNewest(
       throw deployBlockedError(stack, 'majorVersion', error.message, error.hint)
     },
   )
-  if ('steps' in accepted) return accepted
+  if (accepted.kind === 'preparation') return accepted
   const resolved = conflicts.map(
     (each) => `${choices === 'ours' ? 'Kept' : 'Replaced'} the conflicting edit to ${describeConflict(each)}`,
   )

@@ -52,7 +52,7 @@ async function prune(histories: Record<string, StoredRevision[]>, running: Recor
     },
   }
   const updates = withPrunedBuilds(
-    stub([stub<StepStatus>({ state: 'converged' })]),
+    stub([stub<StepStatus>({ state: 'converged', log: [] })]),
     stub({ plan: { stack: 'my-app' }, services: [{ spec: specOf(9), live: null }] }),
     stub(tools),
     stub({ engine: async () => fake.engine }),
@@ -76,4 +76,27 @@ test('keeps the images of running services, and of stacks that share the reposit
     other: [revision(5)],
   }
   expect(await prune(histories, { my_app: 8, duplicate: 4 })).toEqual([1, 2, 3, 5])
+})
+
+test.each([
+  ['a manager', true, 'Unused images were not removed: No answer.'],
+  ['a node', false, 'Unused images were not removed from node1'],
+])('logs that %s did not respond, and lets the deploy succeed', async (_, isManager, line) => {
+  const fake = await fakeEngine(
+    bodiesByPath({ '/services': [], '/networks': [], '/secrets': [], '/configs': [] }),
+  )
+  onTestFinished(fake.close)
+  const fail = () => Promise.reject(new Error('No answer.'))
+  const updates = withPrunedBuilds(
+    stub([stub<StepStatus>({ state: 'converged', log: [] })]),
+    stub({ plan: { stack: 'my-app' }, services: [{ spec: specOf(9), live: null }] }),
+    stub({
+      clusterState: async () => ({ nodes: byId([nodeOf('node1')]) }),
+      nodeHost: fail,
+      stacks: { revisions: { newest: () => [], listAll: () => [] } },
+    }),
+    stub({ engine: isManager ? fail : async () => fake.engine }),
+    new AbortController().signal,
+  )
+  expect((await updates.next()).value).toEqual({ state: 'converged', log: [line] })
 })

@@ -1,5 +1,6 @@
 // Removes the built images that a stack no longer needs from the nodes.
 import { buildRepositoryOf, localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -21,7 +22,7 @@ export async function* withPrunedBuilds(
   steps: StepTools,
   stop: AbortSignal,
 ): AsyncGenerator<StepStatus> {
-  const prune = async (signal: AbortSignal): Promise<void> => {
+  const prune = async (signal: AbortSignal): Promise<string[]> => {
     const engine = await steps.engine(signal)
     // Services of other stacks count too, because a duplicate shares its images with the original.
     const live = await readLiveSwarm(engine, signal, { configs: [] })
@@ -46,7 +47,8 @@ export async function* withPrunedBuilds(
       ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
     ])
     const retained = { images, labels, names: new Set([localImageName(name)]) }
-    await pruneLocalImages(engine, tools, { name, retained }, signal)
+    const failedHosts = await pruneLocalImages(engine, tools, { name, retained }, signal)
+    return failedHosts.map((host) => `Unused images were not removed from ${host}`)
   }
   const hasNewBuild = services.some(
     ({ spec, live }) =>
@@ -54,8 +56,12 @@ export async function* withPrunedBuilds(
   )
   for await (const update of updates) {
     // An image that cannot be removed now is removed after a later deploy.
-    if (hasNewBuild && update.state === 'converged')
-      await prune(withTimeout(stop, TIMEOUT_MS)).catch(() => {})
-    yield update
+    const log =
+      hasNewBuild && update.state === 'converged'
+        ? await prune(withTimeout(stop, TIMEOUT_MS)).catch((error: unknown) => [
+            `Unused images were not removed: ${errorMessage(error)}`,
+          ])
+        : []
+    yield { ...update, log: [...log, ...update.log] }
   }
 }

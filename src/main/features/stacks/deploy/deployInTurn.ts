@@ -1,6 +1,7 @@
 // Runs a deploy or removal while it holds the stack's lock. If another one holds the lock, the operation waits first.
 import type { Action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import { asNotStarted } from '../../../../shared/state/deployTurn.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
@@ -16,12 +17,14 @@ const POLL_INTERVAL_MS = 1_500
 const MAX_WAIT_MINUTES = 60
 
 export type AcceptedDeploy = AcceptedAction & {
+  readonly kind: 'started'
   readonly follow: { readonly kind: 'steps' }
   readonly isStuck?: (state: ClusterState) => boolean
 }
 
 /** Steps that must run before the deploy can start, such as builds. They run without the lock. */
 export interface Preparation {
+  readonly kind: 'preparation'
   readonly steps: readonly Step[]
   /** The ID of the stack's newest revision before the steps. */
   readonly revision: string | undefined
@@ -36,107 +39,115 @@ export interface Turn {
   readonly preparation: Preparation | undefined
 }
 
+type Phase = { readonly kind: 'queued'; readonly holder: string } | Preparation | AcceptedDeploy
+
+interface TurnRequest {
+  readonly stack: string
+  readonly action: Action
+  /** If it is already known, it runs while another deploy holds the lock. */
+  readonly preparation?: Preparation | undefined
+}
+
 /** @param start plans and starts the deploy. It is called once the lock is held, and again after a preparation. */
 export async function deployInTurn(
-  { stack, action }: { readonly stack: string; readonly action: Action },
+  { stack, action, preparation: known }: TurnRequest,
   { engine, tools, signal }: ActionContext<StackActionTools>,
   start: (engine: Engine, signal: AbortSignal, turn: Turn) => Promise<AcceptedDeploy | Preparation>,
 ): Promise<AcceptedAction> {
   const requested = action.kind === 'stack.deploy' ? action.requested : undefined
   const requestedAtMs = requested === undefined ? Date.now() : Date.parse(requested.at)
   const lock = tools.stacks.history.createLock(tools.connection.id, stack, describeAuthor(tools.caller))
+  const takeTurn = async (current: Engine, each: AbortSignal, after?: Phase): Promise<Phase> => {
+    let next: Phase | undefined
+    try {
+      const preparation = after?.kind === 'preparation' ? after : undefined
+      return (next = await start(current, each, {
+        requestedAtMs,
+        hasWaited: after !== undefined,
+        preparation,
+      }))
+    } finally {
+      // A long build must not hold back a rollback.
+      if (next?.kind !== 'started') await lock.release()
+    }
+  }
   const holder = await lock.tryAcquire(signal)
-  let deploy: AcceptedDeploy | undefined
-  /** The steps to run before the next call of `start`. */
-  let before = holder === null ? [] : [createWaitStep(lock, stack, holder)]
-  let preparation: Preparation | undefined
-  const tryStart = async (current: Engine, each: AbortSignal, hasWaited: boolean): Promise<void> => {
-    const started = await start(current, each, { requestedAtMs, hasWaited, preparation })
-    if (!('steps' in started)) return void (deploy = started)
-    // A long build must not hold back a rollback.
-    await lock.release()
-    const needs = started.steps.map((step, index) => step.id ?? String(index))
-    before = [
-      ...started.steps.map((step, index) => ({ id: String(index), ...step })),
-      { ...createWaitStep(lock, stack, 'other deploys'), needs },
-    ]
-    preparation = started
+  let phase: Phase = holder === null ? await takeTurn(engine, signal) : (known ?? { kind: 'queued', holder })
+  const getDeploy = () => (phase.kind === 'started' ? phase : undefined)
+  const listWarnings = () => [...(getDeploy()?.warnings ?? []), ...lock.listWarnings()]
+  const planStep: Step = {
+    title: 'Plan again',
+    facts: { isReplan: true },
+    async *run(steps, stop) {
+      phase = await takeTurn(await steps.engine(stop), stop, phase)
+      yield { detail: '' }
+      return { state: 'done', detail: listWarnings().join(' '), facts: { warnings: listWarnings() } }
+    },
   }
-  try {
-    if (holder === null) await tryStart(engine, signal, false)
-  } catch (error) {
-    await lock.release()
-    throw error
-  }
+  // While all listed steps are done, `deploy --detach` would assume that Docker has every change.
+  const title = `${action.kind === 'stack.remove' ? 'Remove' : 'Deploy'} ${stack}`
+  const upcoming = { title, state: 'waiting', detail: '' } as const
+
   async function* run(steps: StepTools, stop: AbortSignal): AsyncGenerator<StepStatus> {
     let waited: StepStatus['steps'] = []
-    while (before.length > 0) {
-      const [earlier, pending] = [waited, before]
-      before = []
-      const planStep: Step = {
-        title: 'Plan again',
-        facts: { isReplan: true },
-        async *run(stepTools, each) {
-          await tryStart(await stepTools.engine(each), each, true)
-          yield { detail: '' }
-          return { state: 'done', detail: [...(deploy?.warnings ?? []), ...lock.listWarnings()].join(' ') }
-        },
-      }
+    while (phase.kind !== 'started') {
+      const [earlier, pending] = [waited, [...listStepsBeforeTurn(phase, lock, stack), planStep]]
       const summary = { done: () => 'Started', describeState: () => 'Nothing was applied' }
       try {
-        for await (const status of runSteps([...pending, planStep], summary, steps, stop)) {
+        for await (const status of runSteps(pending, summary, steps, stop)) {
           waited = [...earlier, ...status.steps]
-          // While all listed steps are done, `deploy --detach` would assume that Docker has every change.
-          const shown = [
-            ...waited,
-            {
-              title: `${action.kind === 'stack.remove' ? 'Remove' : 'Deploy'} ${stack}`,
-              state: 'waiting',
-              detail: '',
-            } as const,
-          ]
           if (status.state === 'converged') break
-          yield { ...status, steps: shown, ...(deploy && { undo: deploy.undo }) }
+          yield { ...status, steps: [...waited, upcoming], undo: getDeploy()?.undo ?? null }
           if (status.state !== 'running') return
         }
       } catch (error) {
-        if (!(error instanceof AppError)) throw error
-        throw AppError.fromData({ ...error.toData(), details: { ...error.details, notStarted: true } })
+        throw error instanceof AppError ? asNotStarted(error) : error
       }
     }
-    let isSent = false
-    const finished = new AbortController()
-    // A deploy whose tasks cannot start must not hold back the deploy that fixes them.
-    const releaseWhenStuck = async (): Promise<void> => {
-      for await (const _ of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal: finished.signal }))
-        if (isSent && deploy?.isStuck?.(steps.state())) return lock.release()
-    }
-    // This fails only if the connection is removed, which also stops the deploy.
-    releaseWhenStuck().catch(() => {})
-    try {
-      for await (const status of deploy?.follow.run(withLockCheck(steps, lock), stop) ?? []) {
-        isSent = status.steps.every(
-          ({ state, accepted }) => accepted || !['waiting', 'running'].includes(state),
-        )
-        yield { ...status, steps: [...waited, ...status.steps] }
-      }
-    } finally {
-      finished.abort()
-    }
+    for await (const status of followDeploy(phase, lock, steps, stop))
+      yield { ...status, steps: [...waited, ...status.steps] }
   }
 
   return {
-    ...(deploy ?? { target: { kind: 'stack', id: null, name: stack }, undo: null, action }),
-    warnings: [...(deploy?.warnings ?? []), ...lock.listWarnings()],
+    ...(getDeploy() ?? { target: { kind: 'stack', id: null, name: stack }, undo: null, action }),
+    warnings: listWarnings(),
     follow: { kind: 'steps', run },
-    version: () => deploy?.version?.(),
+    version: () => getDeploy()?.version?.(),
     onEnd: (state, detail) => {
       try {
-        deploy?.onEnd?.(state, detail)
+        getDeploy()?.onEnd?.(state, detail)
       } finally {
         void lock.release()
       }
     },
+  }
+}
+
+function listStepsBeforeTurn(phase: Exclude<Phase, AcceptedDeploy>, lock: StackLock, stack: string): Step[] {
+  if (phase.kind === 'queued') return [createWaitStep(lock, stack, phase.holder)]
+  const steps = phase.steps.map((step, index) => ({ id: String(index), ...step }))
+  return [...steps, { ...createWaitStep(lock, stack, 'other deploys'), needs: steps.map(({ id }) => id) }]
+}
+
+async function* followDeploy(deploy: AcceptedDeploy, lock: StackLock, steps: StepTools, stop: AbortSignal) {
+  let isSent = false
+  const finished = new AbortController()
+  // A deploy whose tasks cannot start must not hold back the deploy that fixes them.
+  const releaseWhenStuck = async (): Promise<void> => {
+    for await (const _ of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal: finished.signal }))
+      if (isSent && deploy.isStuck?.(steps.state())) return lock.release()
+  }
+  // This fails only if the connection is removed, which also stops the deploy.
+  releaseWhenStuck().catch(() => {})
+  try {
+    for await (const status of deploy.follow.run(withLockCheck(steps, lock), stop)) {
+      isSent = status.steps.every(
+        ({ state, accepted }) => accepted || !['waiting', 'running'].includes(state),
+      )
+      yield status
+    }
+  } finally {
+    finished.abort()
   }
 }
 

@@ -56,10 +56,20 @@ export function deployPlan(
       new AppError('access.denied', 'Only an admin with access to all stacks can convert a Compose project.'),
     )
   if (blocked) return Promise.reject(blockedError(pendingPlan))
-  return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each, turn) =>
-    startDeploy(current, await refreshPlan(pendingPlan, turn, tools, each), action, { tools, turn }, each),
+  const preparation = pendingPlan.plan.builds && prepareImages(pendingPlan, tools)
+  return deployInTurn(
+    { stack, action, preparation },
+    { engine, tools, signal },
+    async (current, each, turn) =>
+      startDeploy(current, await refreshPlan(pendingPlan, turn, tools, each), action, { tools, turn }, each),
   )
 }
+
+const prepareImages = (pending: PendingPlan, tools: StackActionTools): Preparation => ({
+  kind: 'preparation',
+  steps: createImageSteps(pending, tools).map((step) => ({ ...step, facts: { isBuild: true } })),
+  revision: pending.newestRevision?.id,
+})
 
 async function refreshPlan(
   pending: PendingPlan,
@@ -122,7 +132,7 @@ export async function startDeploy(
       hint: 'Deploy again.',
     })
   if (turn.preparation === undefined && (plan.builds !== undefined || images?.needsCopies === true))
-    return { steps: createImageSteps(pendingPlan, tools), revision: pendingPlan.newestRevision?.id }
+    return prepareImages(pendingPlan, tools)
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
   const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
@@ -150,6 +160,7 @@ export async function startDeploy(
     tools.addAdvice?.({ text: `${message} ${hint}` })
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
   return {
+    kind: 'started',
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',

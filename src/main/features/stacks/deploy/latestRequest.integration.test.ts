@@ -16,7 +16,7 @@ async function start() {
   const { connect } = await startSharedSwarm()
   const [ada, bob] = [await connect('ada'), await connect('bob')]
   await ada.deploy(version(1), 'never')
-  /** Returns a function that plans and deploys, as `up` does after its build. */
+  /** Returns a function that plans and deploys, as a script does after `stack.build`. */
   async function request({ app, connectionId, run, revisions }: typeof ada, tag: number) {
     const requested = { at: new Date().toISOString(), revision: (await revisions())[0]?.id }
     await sleep(15_000)

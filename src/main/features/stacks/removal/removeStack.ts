@@ -105,6 +105,7 @@ async function startRemoval(
       ].join('. '),
   }
   return {
+    kind: 'started',
     target: { kind: 'stack', id: null, name: stack },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summary, each, stop) },
     warnings: [],

@@ -84,6 +84,7 @@ test('a deploy that slept through a takeover changes nothing more, and leaves th
   const tools = toolsWith({ stacks: { ...toolsWith({}).stacks, history: { ...localHistory, createLock } } })
   const action = { kind: 'stack.deploy', stack: 'shop', plan: 'id' } as const
   const { follow } = await deployInTurn({ stack: 'shop', action }, { engine, tools, signal }, async () => ({
+    kind: 'started',
     target: { kind: 'stack', id: null, name: 'shop' },
     warnings: [],
     undo: null,
