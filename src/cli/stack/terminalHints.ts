@@ -14,6 +14,7 @@ const DEFAULT_HINTS: ReadonlyArray<readonly [ErrorCode, string]> = [
 const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
+  ['“Rebuild with fresh base images”', 'To build them again, pass --rebuild.'],
   ['“Keep running images”', 'To keep the running images, pass --resolve-image changed.'],
   [
     '“Convert to a stack…”',

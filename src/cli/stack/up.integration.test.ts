@@ -1,4 +1,4 @@
-// The demo engine builds nothing, so builds.lab.ts tests the builds.
+// The demo engine builds nothing, so upBuild.integration.test.ts tests the builds.
 import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'

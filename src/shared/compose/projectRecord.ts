@@ -24,6 +24,8 @@ const projectBuild = z.object({
   dockerfile: z.string().default('Dockerfile'),
   inline: z.string().optional(),
   target: z.string().optional(),
+  pull: z.coerce.string().optional(),
+  noCache: z.coerce.string().optional(),
   /** `NAME=value`, or `NAME` to pass the variable of that name. */
   args: z.array(z.string()).default([]),
   /** Each names the `file` or the `environment` variable that has its value. */

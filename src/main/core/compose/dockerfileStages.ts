@@ -14,6 +14,8 @@ export interface DockerfileCopy {
 export interface DockerfileStages {
   /** The image that the target starts from, directly or through other stages. */
   readonly baseImage: string
+  /** The base images of all stages that the target uses. */
+  readonly usedImages: readonly string[]
   /** True if the Dockerfile replaces the base image's `ENTRYPOINT` or `CMD`. */
   readonly hasOwnCommand: boolean
   readonly copies: readonly DockerfileCopy[]
@@ -89,6 +91,7 @@ export function readDockerfileStages(
   for (const { parent } of inherited) if (parent) inherited.add(parent)
   return {
     baseImage: built.baseImage,
+    usedImages: [...used].map(({ baseImage }) => baseImage),
     hasOwnCommand: built.hasOwnCommand,
     copies: stages.flatMap((stage) =>
       stage.copies.map(({ sources, destination }) => ({

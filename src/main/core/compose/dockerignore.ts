@@ -13,7 +13,11 @@ export function readDockerignore(
   const lines = text.replace(/^\uFEFF/, '').split(/\r?\n/)
   for (const [index, line] of lines.entries()) {
     // Docker matches these characters literally, but the library would read them as a regular expression.
-    const pattern = line.replaceAll(/(\[[^\]]*\]|\\.)|[+(){}|]/g, (all, kept?: string) => kept ?? `[${all}]`)
+    const escaped = line.replaceAll(/(\[[^\]]*\]|\\.)|[+(){}|]/g, (all, kept?: string) => kept ?? `[${all}]`)
+    // Docker reads a leading `**` before plain text as “ends with”, and the library as whole folders.
+    const pattern = /[*?[\\]/.test(line.replace('**', ''))
+      ? escaped
+      : escaped.replace(/^(\s*!?\s*\/?)\*\*(?=[^/\s])/, '$1**/*')
     try {
       dockerignore().add(pattern).ignores('file')
     } catch {

@@ -17,7 +17,7 @@ import { serviceOf } from './load/serviceFields.ts'
 import { at, entriesOf, type MapTree, type Span, type Tree } from './load/yamlTree.ts'
 import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './buildDeployRequests.ts'
-import { readBuilds } from './resolveBuilds.ts'
+import { readBuilds, type ResolvedBuild } from './resolveBuilds.ts'
 import { warnAboutDaemonRejections } from './validate/daemonChecks.ts'
 import { warnAboutDroppedPorts } from './validate/droppedPorts.ts'
 import { checkReferences } from './validate/references.ts'
@@ -29,6 +29,8 @@ export interface LoadResult {
   readonly file: ComposeFile | null
   readonly problems: readonly ComposeProblem[]
   readonly check: StackCheck
+  /** A project's builds by service. They can hold secret values. */
+  readonly builds: ReadonlyMap<string, ResolvedBuild>
 }
 
 /**
@@ -59,8 +61,8 @@ export function loadStack(source: StackSource): LoadResult {
     versions.map((each) => normalizeVersion(each.written)),
     loaded,
   )
-  // This marks the variables that builds pass through as used.
-  readBuilds(loaded)
+  // This also marks the variables that builds pass through as used.
+  const builds = readBuilds(loaded)
   const isValid = problems.errors === 0
   const isReadable = trees.length === source.compose.length && versions.every(({ minor }) => minor !== null)
   for (const { code, place, message, hint } of loaded.refusals)
@@ -76,7 +78,7 @@ export function loadStack(source: StackSource): LoadResult {
     warnAboutDaemonRejections(merged, nearestTo, problems)
   }
   const file = isValid ? merged : null
-  return { file, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
+  return { file, builds, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
 }
 
 function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | null {

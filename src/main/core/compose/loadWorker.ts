@@ -7,5 +7,5 @@ const port = parentPort
 if (port === null) throw new Error('This module must run in a worker thread.')
 port.on('message', ({ source, onlyCheck }: LoadRequest) => {
   const loaded = loadStack(source)
-  port.postMessage(onlyCheck ? { file: null, problems: [], check: loaded.check } : loaded)
+  port.postMessage(onlyCheck ? { file: null, problems: [], builds: new Map(), check: loaded.check } : loaded)
 })

@@ -13,6 +13,8 @@ export interface ResolvedBuild {
   readonly dockerfile: string
   readonly inline?: string
   readonly target?: string
+  readonly pull?: boolean
+  readonly noCache?: boolean
   readonly args: Record<string, string>
   /** The values of the secret variables that the arguments contain. */
   readonly hidden?: readonly string[]
@@ -27,6 +29,7 @@ export const resolveBuilds = (source: StackSource): Map<string, ResolvedBuild> =
 export function readBuilds({ trees, variables }: LoadedFiles): Map<string, ResolvedBuild> {
   const builds = entriesOf(at(trees[0], PROJECT_KEY, 'builds')).map(({ key, value: build }) => {
     const read = (name: string) => textOf(at(build, name)) || undefined
+    const isOn = (name: string) => /^(true|yes|y|on)$/i.test(read(name) ?? '')
     // An argument without a value takes the variable of that name. If that is unset, the Dockerfile's default applies.
     const args = itemsOf(at(build, 'args')).flatMap((item) => {
       const [name = '', written] = (textOf(item) ?? '').split(/=(.*)/s)
@@ -50,6 +53,8 @@ export function readBuilds({ trees, variables }: LoadedFiles): Map<string, Resol
       dockerfile: read('dockerfile') ?? 'Dockerfile',
       ...optionalField('inline', read('inline')),
       ...optionalField('target', read('target')),
+      ...(isOn('pull') && { pull: true }),
+      ...(isOn('noCache') && { noCache: true }),
       args: Object.fromEntries(args),
       ...(hidden.length > 0 && { hidden }),
       ...(secrets.length > 0 && { secrets }),

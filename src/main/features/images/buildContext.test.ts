@@ -85,6 +85,16 @@ describe('.dockerignore', () => {
     expect(kept.filter((path) => isIgnored(path))).toEqual([])
   })
 
+  it('reads a leading ** before plain text as “ends with”', () => {
+    const paths = ['.env', 'prod.env', 'a/prod.env', 'a/my-sample.env', 'a/env', 'a.log', 'a/.log']
+    expect(paths.filter(readDockerignore('**.env\n!**sample.env\n**.lo?'))).toEqual([
+      '.env',
+      'prod.env',
+      'a/prod.env',
+      'a/.log',
+    ])
+  })
+
   it('names the line of an invalid pattern, without quoting it', () => {
     expect(() => readDockerignore('# [\n\nprivate[')).toThrow(
       /^Line 3 of the \.dockerignore file is not a valid pattern\.$/,

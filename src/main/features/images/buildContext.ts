@@ -40,6 +40,8 @@ export const contextFromFiles = (files: readonly StackFile[]): BuildContext =>
 export interface FolderOptions {
   /** The Dockerfile to build. If omitted, Dockerfile-specific ignore files are not applied. */
   readonly dockerfile?: string
+  /** Replaces the context's ignore files. */
+  readonly ignoreText?: string | undefined
   /** Paths to include recursively, regardless of the ignore file. */
   readonly alwaysInclude?: readonly string[]
   /** Exceptions to `alwaysInclude`. The ignore file still applies to these subfolders. */
@@ -62,7 +64,9 @@ export async function contextFromFolder(
     dockerfile === undefined ? [] : [normalizePath(dockerfile), ignoreFileOf(normalizePath(dockerfile))]
   const included = [...dockerfilePaths, ...(options.alwaysInclude ?? [])]
   const ignoreText =
-    (await ignoreTextFor(dockerfile, (path) => readLinkedText(join(folder, path), index))) ?? ''
+    options.ignoreText ??
+    (await ignoreTextFor(dockerfile, (path) => readLinkedText(join(folder, path), index))) ??
+    ''
   const ignores = createIgnoreFilter(ignoreText)
   const isIncluded = (path: string): boolean =>
     included.some(
@@ -141,9 +145,13 @@ export function withFile(context: BuildContext, file: StackFile): BuildContext {
  * The builder does not apply ignore files to a tar archive, so the context is filtered here. As with
  * `docker build`, `<Dockerfile>.dockerignore` is used instead of `.dockerignore` if it exists.
  */
-export async function applyIgnoreFile(context: BuildContext, dockerfile: string): Promise<BuildContext> {
+export async function applyIgnoreFile(
+  context: BuildContext,
+  dockerfile: string,
+  ignoreText?: string,
+): Promise<BuildContext> {
   const dockerfilePath = normalizePath(dockerfile)
-  const text = await ignoreTextFor(dockerfilePath, (path) => readContextFile(context, path))
+  const text = ignoreText ?? (await ignoreTextFor(dockerfilePath, (path) => readContextFile(context, path)))
   if (text === null) return context
   const ignores = readDockerignore(text)
   const entries = context.entries.filter(({ path }) => path === dockerfilePath || !ignores(path))

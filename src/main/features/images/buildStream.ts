@@ -34,6 +34,7 @@ export interface BuildOptions extends BuildValues {
   readonly labels?: Readonly<Record<string, string>>
   /** If true, the build pulls its base images even if the node has them. */
   readonly pull?: boolean
+  readonly noCache?: boolean | undefined
   /** Credentials by registry host. Docker Hub's key is `docker.io`. */
   readonly logins: ReadonlyMap<string, { readonly username: string; readonly password: string }>
   /** The build node's name, for messages. */
@@ -88,6 +89,7 @@ export async function runBuild(
       ...(session === null ? {} : { session: session.id }),
       t: image,
       ...(build.pull === true && { pull: '1' }),
+      ...(build.noCache === true && { nocache: '1' }),
       dockerfile,
       ...(target === undefined || target === '' ? {} : { target }),
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),

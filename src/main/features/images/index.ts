@@ -32,20 +32,16 @@ export {
   type BuildContext,
 } from './buildContext.ts'
 export { buildDockerfile } from './buildImage.ts'
+export { buildOnNode, toUniqueTag, type BuildFunction } from './buildOnNode.ts'
 export { chooseBuildNode, type Builder } from './chooseBuildNode.ts'
 export {
-  checkRegistry,
   copyImage,
   describeDistribution,
-  distributeOverSsh,
+  ensureDigest,
   imageName,
-  isDesktopVm,
-  pinWithoutPush,
-  pushToRegistry,
-  setImageLabel,
   type DistributionResult,
 } from './distribution/distributeImage.ts'
-export { listImageDigests, pushToSwarmdeck, summarizeError } from './distribution/imageDelivery.ts'
+export { summarizeError } from './distribution/imageDelivery.ts'
 export { pruneLocalImages, type RetainedImages } from './distribution/pruneLocalImages.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
 export { ExpiringStore } from './expiringStore.ts'

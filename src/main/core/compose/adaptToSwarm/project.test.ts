@@ -69,6 +69,26 @@ it('lists only the left-out mount of an ordinary project, and leaves no problem'
 })
 
 describe('builds', () => {
+  it.each([
+    ['FROM app-base AS tools\nFROM alpine\nCOPY --from=tools /a /a', true],
+    ['FROM shop-api:latest', true],
+    ['FROM app-base AS unused\nFROM alpine', false],
+    ['FROM app-base:2', false],
+    ['FROM postgres', false],
+    ['FROM nginx', false],
+  ])('refuse a base image that another service builds: %j', (Dockerfile, isRefused) => {
+    const text = services(
+      'base: { build: base, image: app-base }',
+      'api: { build: api }',
+      'db: { image: postgres }',
+      'web: { build: ., image: nginx }',
+    )
+    const errors = translate(text, { others: { Dockerfile }, compose: ['compose.yml'] }).problems
+    expect(errors.filter(({ severity }) => severity === 'error').map(({ hint }) => hint)).toEqual(
+      isRefused ? [expect.stringContaining('stages of one Dockerfile')] : [],
+    )
+  })
+
   it('keep a service out that the user left out because of its build secrets', () => {
     const text = `${services('web: { image: web }', 'api: { build: { secrets: [token] } }')}secrets: { token: { environment: TOKEN } }`
     const list = (choices: AdaptChoices) => Object.keys(translate(text, { choices }).services).toSorted()

@@ -2,15 +2,15 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../../core/actions/steps.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { tagImage } from '../../../core/docker/api/images.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
 import {
   buildDockerfile,
-  checkRegistry,
-  pinWithoutPush,
-  pushToRegistry,
+  buildOnNode,
+  copyImage,
   describeDistribution,
-  distributeOverSsh,
+  toUniqueTag,
+  type BuildFunction,
   type DistributionResult,
 } from '../../images/index.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
@@ -71,8 +71,6 @@ export async function buildVersion(
   let capabilities: ImageCapabilities = { hasShell: false, hasCheck: false }
   let distributionResult: DistributionResult | null = null
   const built = (): BuiltVersion => ({ image, capabilities, shipped: distributionResult })
-  const title = `Build ${app} on ${builder.hostname}`
-  const done = { state: 'done', detail: `Built commit ${commit}` } as const
 
   if (registry === swarmRegistry && registryAuth === null)
     throw new AppError(
@@ -91,67 +89,38 @@ export async function buildVersion(
         hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
       },
     )
-  const build: Step = {
-    title,
-    async *run(_, stopSignal) {
-      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
-      if (registry !== '') await checkRegistry(builderEngine, tag, registryAuth, stopSignal)
-      await keepEarlierBuild(builderEngine, tag, stopSignal)
-      yield* streamOutput((log) => {
-        const baseOptions = {
-          context,
-          dockerfile: 'Dockerfile',
-          target,
-          args: buildArgs,
-          image: tag,
-          secrets,
-        }
-        const buildOptions = { ...baseOptions, node: builder.hostname }
-        return buildDockerfile(builderEngine, dockerfile, buildOptions, tools.logins, log, stopSignal).catch(
-          (error: unknown) => {
-            throw withMissingArgHint(error, runtimeOnlyVariables)
-          },
-        )
-      })
-      capabilities = await detectImageCapabilities(builderEngine, tag, stopSignal)
-      return done
+  const build: BuildFunction = async (engine, uniqueTag, log, each) => {
+    // A build of this commit by an earlier release has no other tag.
+    await tagImage(engine, tag, each, { repo: toUniqueTag(tag), about: `image ${tag}` }).catch(
+      (error: unknown) => {
+        if (!isNotFound(error)) throw error
+      },
+    )
+    const inputs = { context, dockerfile: 'Dockerfile', target, args: buildArgs, secrets }
+    const options = { ...inputs, image: uniqueTag, node: builder.hostname }
+    await buildDockerfile(engine, dockerfile, options, tools.logins, log, each).catch((error: unknown) => {
+      throw withMissingArgHint(error, runtimeOnlyVariables)
+    })
+    capabilities = await detectImageCapabilities(engine, uniqueTag, each)
+  }
+  const buildStep: Step = {
+    title: `Build ${app} on ${builder.hostname}`,
+    async *run(_, stop) {
+      image = yield* buildOnNode({ nodeId: builder.id, image: tag, login: registryAuth, build }, tools, stop)
+      return { state: 'done', detail: `Built ${registry === '' ? '' : 'and pushed '}commit ${commit}` }
     },
   }
-  const push: Step = {
-    title: `Push the image to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
-    async *run(_, stopSignal) {
-      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
-      image = yield* pushToRegistry(builderEngine, tag, registryAuth, stopSignal)
-      return { state: 'done', detail: `Pushed as ${image.split('@')[1] ?? image}` }
-    },
-  }
-  const distributeStep: Step = {
+  const copyStep: Step = {
     title: otherNodes.length === 0 ? 'Pin the image' : `Copy the image to ${otherNodes.length + 1} nodes`,
-    async *run(stepTools, stopSignal) {
-      const distribution = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
-      distributionResult = yield* distributeOverSsh(
-        distribution,
-        tools,
-        (each) => stepTools.engine(each),
-        stopSignal,
+    async *run(steps, stop) {
+      const copy = { image, from: [builder], nodes: otherNodes, label: versionLabelKey(app, commit) }
+      distributionResult = yield* streamOutput((log) =>
+        copyImage({ ...copy, log }, tools, (each) => steps.engine(each), stop),
       )
-      ;({ image } = distributionResult)
       return { state: 'done', detail: describeDistribution(distributionResult) }
     },
   }
-  return { steps: [build, registry === '' ? distributeStep : push], built }
-}
-
-/**
- * Gives an earlier build of the same commit its own tag, which `pruneVersions` removes later. The containerd
- * store drops an image when a build takes its only tag, even if a service refers to the image by digest.
- */
-async function keepEarlierBuild(engine: Engine, tag: string, signal: AbortSignal): Promise<void> {
-  try {
-    await pinWithoutPush(engine, tag, signal)
-  } catch (error) {
-    if (!isNotFound(error)) throw error
-  }
+  return { steps: registry === '' ? [buildStep, copyStep] : [buildStep], built }
 }
 
 /**

@@ -7,6 +7,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
+import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
 import { imageOf, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { variablesOf, withRecord, withVersion } from '../appSpec.ts'
@@ -14,7 +15,7 @@ import type { AppTools } from '../appTools.ts'
 import { toBuildFields } from '../autoDeploy/deployLatestCommit.ts'
 import { planDeploy } from '../deploy/planDeploy.ts'
 import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
-import { chooseBuildNode, distributeOverSsh } from '../../images/index.ts'
+import { chooseBuildNode, copyImage, ensureDigest, toUniqueTag } from '../../images/index.ts'
 
 interface RestoredApp {
   readonly spec: RawSpec
@@ -67,26 +68,25 @@ export async function* restoreAppImage(
       ...record,
       versions: [{ ...version, image }],
     })
-  let isLoaded = false
   if (loadArchive !== null) {
     yield { detail: `Loading the image on ${builder.hostname}` }
     try {
-      await loadArchive(builder, tag)
-      isLoaded = true
+      const loaded = toUniqueTag(tag)
+      await loadArchive(builder, loaded)
+      const image = yield* ensureDigest(await tools.nodeHost(builder.id, signal), loaded, tools, signal)
+      const others = eligibleNodes(nodes.values(), [
+        `node.id!=${builder.id}`,
+        `node.platform.arch==${builder.architecture}`,
+      ])
+      const copy = { image, from: [builder], nodes: others, label: versionLabelKey(app, version.commit) }
+      yield* streamOutput((log) => copyImage({ ...copy, log }, tools, (each) => steps.engine(each), signal))
+      return withImage(image)
     } catch (error) {
       if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
         throw error
       const detail = `The saved image of ${app} is damaged or missing, so its commit will be built again.`
       yield { detail, log: [error.message, detail] }
     }
-  }
-  if (isLoaded) {
-    const others = eligibleNodes(nodes.values(), [
-      `node.id!=${builder.id}`,
-      `node.platform.arch==${builder.architecture}`,
-    ])
-    const options = { image: tag, builder, nodes: others, label: versionLabelKey(app, version.commit) }
-    return withImage((yield* distributeOverSsh(options, tools, (each) => steps.engine(each), signal)).image)
   }
   yield { detail: `Fetching commit ${version.commit}` }
   const { source, type, port, target = '' } = record

@@ -43,7 +43,7 @@ it('copies no images on a read-only connection', async () => {
 it('finds an image whose digest the containerd store lists only under another app', async () => {
   const [Id, commit] = [`sha256:${'a'.repeat(64)}`, '74a2f1c03b9e']
   const [image, other] = [`${localImageName('front')}@${Id}`, `${localImageName('worker')}@${Id}`]
-  const listed = { Id, RepoTags: [image, other], RepoDigests: [other] }
+  const listed = { Id, Created: 1, RepoTags: [image, other], RepoDigests: [other] }
   const { engine, close } = await fakeEngine(bodiesByPath({ '/images/json': [listed] }))
   onTestFinished(close)
   const labels = toAppRecordLabel({
@@ -72,13 +72,14 @@ it('finds an image whose digest the containerd store lists only under another ap
 it('copies a stack’s image only to nodes that can run one of its services', async () => {
   const image = localImageName(`shop_build@sha256:${'a'.repeat(64)}`)
   const [holder, empty] = await Promise.all(
-    [[{ Id: 'sha256:b', RepoTags: [], RepoDigests: [image] }], []].map((listed) =>
+    [[{ Id: 'sha256:b', Created: 1, RepoTags: [], RepoDigests: [image] }], []].map((listed) =>
       fakeEngine(bodiesByPath({ '/images/json': listed })),
     ),
   )
   if (!holder || !empty) throw new Error('No engine started.')
   for (const { close } of [holder, empty]) onTestFinished(close)
-  const hasImage = `node.labels.${versionLabelKey('shop_build', 'a'.repeat(12))}==1`
+  const label = versionLabelKey('shop_build', 'a'.repeat(12))
+  const hasImage = `node.labels.${label}==1`
   const sync = (...pins: string[]) => {
     const services = pins.map((pin, index) =>
       serviceOf(`shop_${index}`, { image, constraints: [pin, hasImage] }),
@@ -86,7 +87,7 @@ it('copies a stack’s image only to nodes that can run one of its services', as
     const tools = {
       clusterState: async () => ({
         ...emptyClusterState({ state: 'idle' }),
-        nodes: byId([nodeOf('node1'), nodeOf('node2')]),
+        nodes: byId([nodeOf('node1', { labels: { [label]: '1' } }), nodeOf('node2')]),
         services: byId(services),
       }),
       nodeHost: async (id: string) => fakeHost({ engine: (id === 'id-node1' ? holder : empty).engine }),

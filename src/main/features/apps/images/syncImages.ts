@@ -12,12 +12,10 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Log } from '../../../core/deps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { localImageName, versionLabelKey, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
-import { copyImage, listImageDigests } from '../../images/index.ts'
+import { copyImage } from '../../images/index.ts'
+import { readNodeImages } from '../../stacks/index.ts'
 
-const CONCURRENCY = 4
-const LIST_TIMEOUT_MS = 15_000
 const COPY_TIMEOUT_MS = 30 * 60_000
 
 export interface SyncImagesDeps {
@@ -56,33 +54,29 @@ export async function syncImages(
   }
   if (requiredImages.length === 0) return
   const unreachableNodeIds = tools.unreachableNodes()
-  const digestsByNode = new Map<SwarmNode, ReadonlySet<string>>()
-  await forEachConcurrent(
-    [...nodes.values()].filter(({ id, state }) => state === 'ready' && !unreachableNodeIds.has(id)),
-    CONCURRENCY,
-    async (node) => {
-      const digests = await listDigests(node, tools, signal).catch(() => null)
-      signal.throwIfAborted()
-      if (digests !== null) digestsByNode.set(node, digests)
-    },
-  )
+  const reachable = [...nodes.values()].filter(({ id }) => !unreachableNodeIds.has(id))
+  const found = await readNodeImages(reachable, tools, signal)
+  const listed = reachable.flatMap((node) => {
+    const list = found.get(node.id)
+    return typeof list === 'object' ? { node, names: list.images.flatMap((each) => each.names) } : []
+  })
   for (const { app, image, label, users } of requiredImages) {
-    const nodesWithImage = [...digestsByNode]
-      .filter(([, digests]) => digests.has(image))
-      .map(([node]) => node)
+    const nodesWithImage = listed.flatMap(({ node, names }) => (names.includes(image) ? node : []))
     // Copy only to nodes with the same OS and architecture, because the image runs on one platform.
     const [from] = nodesWithImage
     const isCompatible = (node: SwarmNode): boolean =>
       from === undefined
         ? node.labels[label] !== undefined
         : node.os === from.os && node.architecture === from.architecture
-    const nodesWithoutImage = [...digestsByNode.keys()].filter(
-      (node) =>
-        !nodesWithImage.includes(node) &&
-        node.availability === 'active' &&
-        isCompatible(node) &&
-        (users?.some((service) => mayRun(service, node)) ?? true),
-    )
+    const nodesWithoutImage = listed
+      .map(({ node }) => node)
+      .filter(
+        (node) =>
+          !nodesWithImage.includes(node) &&
+          node.availability === 'active' &&
+          isCompatible(node) &&
+          (users?.some((service) => mayRun(service, node)) ?? true),
+      )
     if (nodesWithoutImage.length === 0) continue
     const deadline = withTimeout(signal, COPY_TIMEOUT_MS)
     const { missing } = await copyImage(
@@ -105,12 +99,3 @@ const mayRun = ({ constraints }: Service, node: SwarmNode): boolean =>
     { constraints: ownConstraints(constraints).filter((each) => !isImageConstraint(each)) },
     node,
   )
-
-async function listDigests(
-  node: SwarmNode,
-  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
-  signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
-  const deadline = withTimeout(signal, LIST_TIMEOUT_MS)
-  return new Set(await listImageDigests(await (await nodeHost(node.id, deadline)).engine(deadline), deadline))
-}

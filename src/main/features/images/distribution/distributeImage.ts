@@ -1,6 +1,5 @@
 // Distributes a built image to the nodes, or pushes it to a registry. Without a registry, the service refers to
 // the image by digest, so Docker uses the node's local copy and does not pull it again.
-import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -14,10 +13,9 @@ import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { changeNode } from '../../nodes/index.ts'
 import { checkCredentials, decodeRegistryAuth } from '../../registries/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { ImageDelivery, pushToSwarmdeck, summarizeError } from './imageDelivery.ts'
+import { ImageDelivery, pushToSwarmdeck, readImage, summarizeError } from './imageDelivery.ts'
 import { localImageName } from '../../../../shared/apps/localImages.ts'
-import { inspectImage, tagImage } from '../../../core/docker/api/images.ts'
-import { repositoryOf } from '../../../core/images/repoDigests.ts'
+import { listRepoDigests, repositoryOf } from '../../../core/images/repoDigests.ts'
 
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>
@@ -27,57 +25,36 @@ const MAX_PARALLEL_COPIES = 4
 /** A node that takes longer to receive the image is skipped. */
 const COPY_TIMEOUT_MS = 30 * 60_000
 
-export interface DistributeOptions {
-  /** The image's `NAME:TAG` on the build node. */
-  readonly image: string
-  readonly builder: SwarmNode
-  /** The target nodes, excluding the builder. */
-  readonly nodes: readonly SwarmNode[]
-  /** The key of the label to set on each node that receives the image. */
-  readonly label: string
-}
-
 export interface DistributionResult {
-  /** The image reference, pinned by digest or by a unique tag. */
-  readonly image: string
-  /** The nodes that have the image. */
+  /** The nodes that have the image, including the sources. */
   readonly nodeIds: ReadonlySet<string>
   /** The nodes that did not receive the image, such as `node3 (its disk is full)`. */
   readonly missing: readonly string[]
 }
 
 /**
- * Copies the image to the nodes over SSH. A node that cannot receive the image is skipped and gets no tasks.
- * @param manager returns the Docker client for a manager, after waiting for a reconnect if necessary
- * @throws AppError `ssh.*`, or the error from the push
+ * Returns the image's digest reference. The classic image store has one only after a push. With only a tag, Docker
+ * would first try to pull the image from the tunnel's port, which any user of the node can open. The virtual machine
+ * of a desktop has no such users, so it keeps the tag.
  */
-export async function* distributeOverSsh(
-  { image, builder, nodes, label }: DistributeOptions,
-  tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry' | 'socket'>,
-  manager: (signal: AbortSignal) => Promise<Engine>,
+export async function* ensureDigest(
+  host: Host,
+  tag: string,
+  tools: Pick<ActionTools, 'imageRegistry' | 'socket'>,
   signal: AbortSignal,
-): AsyncGenerator<StepProgress, DistributionResult> {
-  const host = await tools.nodeHost(builder.id, signal)
-  if (nodes.length === 0 && (await isDesktopVm(host, tools, signal))) {
-    const local = await pinWithoutPush(await host.engine(signal), image, signal)
-    await setImageLabel(manager, builder, label, true, signal)
-    return { image: local, nodeIds: new Set([builder.id]), missing: [] }
-  }
+): AsyncGenerator<StepProgress, string> {
+  const prefix = `${repositoryOf(tag)}@`
+  const digests = listRepoDigests(await readImage(await host.engine(signal), tag, signal))
+  const known = digests.find((name) => name.startsWith(prefix))
+  if (known !== undefined || (await isDesktopVm(host, tools, signal))) return known ?? tag
   const registry = await tools.imageRegistry()
-  const digest = yield* streamOutput((log) =>
-    pushToSwarmdeck(host, image, new Set(), { registry, log }, signal),
+  return (
+    prefix + (yield* streamOutput((log) => pushToSwarmdeck(host, tag, new Set(), { registry, log }, signal)))
   )
-  const pinned = `${image.slice(0, image.lastIndexOf(':'))}@${digest}`
-  await setImageLabel(manager, builder, label, true, signal)
-  yield { detail: `Sending the image to ${pluralize(nodes.length, 'node')}` }
-  const { nodeIds, missing } = yield* streamOutput((log) =>
-    copyImage({ image: pinned, from: [builder], nodes, label, log }, tools, manager, signal),
-  )
-  return { image: pinned, nodeIds: new Set([...nodeIds, builder.id]), missing }
 }
 
 /** An Engine behind a local socket without a shell cannot push to Swarmdeck, whichever tool runs its VM. */
-export const isDesktopVm = async (
+const isDesktopVm = async (
   host: Host,
   { socket }: Pick<ActionTools, 'socket'>,
   signal: AbortSignal,
@@ -89,19 +66,6 @@ export const isDesktopVm = async (
     (error: unknown) => error instanceof AppError && error.code === 'host.noShell',
   )
 
-const imageRecord = z.object({ Id: z.string(), RepoDigests: z.array(z.string()).nullish() })
-
-/**
- * Gives the image a tag that no later build will take. Returns its digest reference, or that tag in the classic
- * image store, which has a digest only after a push.
- */
-export async function pinWithoutPush(engine: Engine, tag: string, signal: AbortSignal): Promise<string> {
-  const { Id, RepoDigests } = imageRecord.parse(await inspectImage(engine, tag, signal, { noTimeout: true }))
-  const uniqueTag = `${tag}-${Id.replace('sha256:', '').slice(0, 12)}`
-  await tagImage(engine, Id, signal, { repo: uniqueTag, about: `image ${tag}` })
-  return RepoDigests?.find((name) => name.startsWith(`${repositoryOf(tag)}@`)) ?? uniqueTag
-}
-
 interface CopyOptions {
   /** The image reference, pinned by digest. */
   readonly image: string
@@ -109,6 +73,7 @@ interface CopyOptions {
   readonly from: readonly SwarmNode[]
   /** The nodes that are missing the image. */
   readonly nodes: readonly SwarmNode[]
+  /** The key of the label to set on each node that has the image. */
   readonly label: string
   /** Receives each node's route and progress. */
   readonly log?: (line: string) => void
@@ -120,7 +85,9 @@ export async function copyImage(
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
   manager: (signal: AbortSignal) => Promise<Engine>,
   signal: AbortSignal,
-): Promise<Omit<DistributionResult, 'image'>> {
+): Promise<DistributionResult> {
+  for (const node of from)
+    if (!(label in node.labels)) await setImageLabel(manager, node, label, true, signal)
   const registry = await tools.imageRegistry()
   const delivery = new ImageDelivery({
     image,
@@ -130,7 +97,7 @@ export async function copyImage(
     tools,
     log,
   })
-  const nodeIds = new Set<string>()
+  const nodeIds = new Set(from.map(({ id }) => id))
   const missing: string[] = []
   await forEachConcurrent(nodes, MAX_PARALLEL_COPIES, async (node) => {
     try {
@@ -155,7 +122,7 @@ export async function copyImage(
 export const describeDistribution = ({ nodeIds, missing }: DistributionResult): string =>
   `The image is on ${nodeIds.size} of ${pluralize(nodeIds.size + missing.length, 'node')}${missing.length === 0 ? '' : `; skipped: ${formatList(missing)}`}`
 
-export const setImageLabel = async (
+const setImageLabel = async (
   manager: (signal: AbortSignal) => Promise<Engine>,
   node: SwarmNode,
   label: string,

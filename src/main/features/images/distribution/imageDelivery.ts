@@ -88,7 +88,9 @@ export class ImageDelivery {
       registry.listLayers(this.#digest),
       (this.#layerIds ??= this.#readLayerIds(signal)),
     ])
-    for (const version of await listImageDigests(engine, signal, repositoryOf(image))) {
+    const filters = { reference: [repositoryOf(image)] }
+    const versions = await listImages(engine, signal, { filters, noTimeout: true })
+    for (const version of versions.flatMap((each) => listRepoDigests(imageSchema.parse(each)))) {
       // The registry lacks the versions that another process has delivered, such as an earlier `swarmdeck up`.
       const known = await registry.listBlobs(digestOf(version))
       const other = known === null ? await readLayerIds(engine, version, signal) : []
@@ -271,18 +273,7 @@ export function pushToSwarmdeck(
   })
 }
 
-/** Returns the `NAME@DIGEST` references on a node, optionally of only one repository. */
-export async function listImageDigests(
-  engine: Engine,
-  signal: AbortSignal,
-  repository?: string,
-): Promise<string[]> {
-  const filters: Record<string, string[]> = repository === undefined ? {} : { reference: [repository] }
-  const images = await listImages(engine, signal, { filters, noTimeout: true })
-  return images.flatMap((each) => listRepoDigests(imageSchema.parse(each)))
-}
-
-const readImage = async (engine: Engine, image: string, signal: AbortSignal) =>
+export const readImage = async (engine: Engine, image: string, signal: AbortSignal) =>
   imageSchema.parse(await inspectImage(engine, image, signal, { noTimeout: true }))
 
 /** Returns the digests of the unpacked layers, which are the same in both image stores. Empty if the image is gone. */

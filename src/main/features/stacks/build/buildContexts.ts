@@ -66,27 +66,34 @@ export async function withContexts<T>(
 
 /** Paths are relative to the project's folder. Both functions return null if the path does not exist. */
 interface ProjectFiles {
-  readFolder(path: string, dockerfile: string): Promise<BuildContext | null>
+  readFolder(path: string, dockerfile: string, ignoreText: string | undefined): Promise<BuildContext | null>
   readBytes(path: string): Promise<Buffer | null>
 }
 
 const createReader =
   (files: ProjectFiles): ReadContext =>
   async (build) => {
-    const path = posix.normalize(build.dockerfile)
+    const readText = async (name: string): Promise<string | undefined> => {
+      const bytes = await files.readBytes(isAbsoluteLocalPath(name) ? name : posix.join(build.context, name))
+      return bytes === null ? undefined : decodeTextFile(bytes)
+    }
+    const requested = posix.normalize(build.dockerfile)
+    // As in BuildKit, a missing `Dockerfile` can be lowercase, and its ignore file is read from beside it.
+    const lowercase = requested.replace(/(?<=^|\/)Dockerfile$/, 'dockerfile')
+    const isLowercase = (await readText(requested)) === undefined && (await readText(lowercase)) !== undefined
+    const path = isLowercase ? lowercase : requested
+    const ignoreText = build.inline === undefined ? await readText(`${requested}.dockerignore`) : undefined
     const isOutside = path.startsWith('../') || isAbsoluteLocalPath(path)
     const dockerfile = build.inline !== undefined || isOutside ? ADDED_DOCKERFILE : path
-    let context = await files.readFolder(build.context, dockerfile)
+    let context = await files.readFolder(build.context, dockerfile, ignoreText)
     if (context === null) throw notFoundError(`build context ${build.context}`)
     if (dockerfile === ADDED_DOCKERFILE) {
-      const fullPath = isAbsoluteLocalPath(path) ? path : posix.join(build.context, path)
-      const bytes = build.inline === undefined ? await files.readBytes(fullPath) : null
-      const text = bytes === null ? build.inline : decodeTextFile(bytes)
+      const text = build.inline ?? (await readText(path))
       if (text === undefined) throw notFoundError(`Dockerfile ${path}`)
       context = withFile(context, { path: dockerfile, text, encoding: 'utf8' })
     }
     await readDockerfile(context, dockerfile)
-    return { context: await applyIgnoreFile(context, dockerfile), dockerfile }
+    return { context: await applyIgnoreFile(context, dockerfile, ignoreText), dockerfile }
   }
 
 /** A file that is not committed can be added to the stack's files. BuildKit reports an unset secret if it is required. */
@@ -123,9 +130,9 @@ function folderFiles(
     })
   }
   return {
-    readFolder: async (path, dockerfile) => {
+    readFolder: async (path, dockerfile, ignoreText) => {
       const found = await locate(path)
-      return found === null ? null : contextFromFolder(found, signal, { dockerfile, index })
+      return found === null ? null : contextFromFolder(found, signal, { dockerfile, ignoreText, index })
     },
     readBytes: async (path) => {
       const found = await locate(path)

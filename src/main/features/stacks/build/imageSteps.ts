@@ -1,8 +1,6 @@
 // The steps that build a plan's images and copy them to the nodes. They change no service.
-import { randomUUID } from 'node:crypto'
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -10,24 +8,17 @@ import type { Step } from '../../../core/actions/steps.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { tagImage } from '../../../core/docker/api/images.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { repositoryOf } from '../../../core/images/repoDigests.ts'
-import { formatTimeout } from '../../../core/jobs/timeouts.ts'
 import {
   buildDockerfile,
-  checkRegistry,
+  buildOnNode,
   copyImage,
-  isDesktopVm,
-  pushToRegistry,
-  pushToSwarmdeck,
   readDockerfile,
-  setImageLabel,
+  type BuildFunction,
 } from '../../images/index.ts'
 import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
 import { hashBuild, withContexts } from './buildContexts.ts'
 import {
   describeLostTasks,
-  listBuiltImages,
   listEligibleNodes,
   locateImages,
   readNodeImages,
@@ -36,8 +27,6 @@ import {
 import { withPrefix } from './nameBuilds.ts'
 import type { PlannedBuild } from './planBuiltImages.ts'
 
-const BUILD_TIMEOUT_MS = 60 * 60_000
-
 /** Nothing is copied unless every build succeeds. */
 export function createImageSteps({ images, services }: PendingPlan, tools: ActionTools): Step[] {
   const builds = (images?.builds ?? []).map((build, _, all) => createBuildStep(build, all.length > 1, tools))
@@ -45,13 +34,33 @@ export function createImageSteps({ images, services }: PendingPlan, tools: Actio
   return [...builds, { ...createCopyStep(services, tools), needs: builds.flatMap(({ id }) => id ?? []) }]
 }
 
-function createBuildStep(build: PlannedBuild, isOneOfSeveral: boolean, tools: ActionTools): Step {
-  const { image, node } = build
-  const services = formatList(build.services)
-  const prefix = isOneOfSeveral ? `${build.services[0]}: ` : ''
-  const timeoutError = (): never => {
-    throw new AppError('timeout', `It took longer than ${formatTimeout(BUILD_TIMEOUT_MS)}.`)
-  }
+function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: ActionTools): Step {
+  const { image, hash, settings, origin, node, pullsBases, labels } = planned
+  const services = formatList(planned.services)
+  const prefix = isOneOfSeveral ? `${planned.services[0]}: ` : ''
+  const build: BuildFunction = (engine, tag, log, signal) =>
+    withContexts(origin, signal, async (read, readSecrets) => {
+      const input = await read(settings)
+      const { target, args, hidden, pull = false, noCache } = settings
+      const options = {
+        ...input,
+        target,
+        args,
+        hidden,
+        labels,
+        noCache,
+        image: tag,
+        secrets: await readSecrets(settings),
+        node: node.hostname,
+        pull: pull || pullsBases,
+      }
+      const text = await readDockerfile(input.context, input.dockerfile)
+      await buildDockerfile(engine, text, options, tools.buildLogins, (line) => log(prefix + line), signal)
+      if ((await hashBuild(settings, await read(settings), signal)).hash !== hash)
+        throw new AppError('build.failed', 'Its files changed after the plan was made.', {
+          hint: 'Try again. If a program keeps writing to the build context, add those files to .dockerignore.',
+        })
+    })
   return {
     id: image,
     title: `Build ${services} on ${node.hostname}`,
@@ -59,19 +68,9 @@ function createBuildStep(build: PlannedBuild, isOneOfSeveral: boolean, tools: Ac
     abortsAllOnError: true,
     async *run(_, stop) {
       try {
-        const host = await tools.nodeHost(node.id, stop)
         const isPushed = parseBuiltImage(image) === null
         const login = isPushed ? await tools.logins(image) : null
-        await checkRegistry(await host.engine(stop), image, login, stop)
-        yield* streamOutput((log) =>
-          runWithTimeout(
-            stop,
-            BUILD_TIMEOUT_MS,
-            (signal) => buildImage(build, host, tools, (line) => log(prefix + line), signal),
-            timeoutError,
-          ),
-        )
-        if (isPushed) yield* pushToRegistry(await host.engine(stop), image, login, stop)
+        yield* buildOnNode({ nodeId: node.id, image, login, build }, tools, stop)
         return { state: 'done', detail: isPushed ? 'Built and pushed' : 'Built' }
       } catch (error) {
         if (stop.aborted) return { state: 'stopped' }
@@ -79,61 +78,6 @@ function createBuildStep(build: PlannedBuild, isOneOfSeveral: boolean, tools: Ac
       }
     },
   }
-}
-
-/** Tags the image last, because a plan treats any image with that tag as a finished build. */
-async function buildImage(
-  { image, hash, settings, origin, node, pullsBases, labels }: PlannedBuild,
-  host: Host,
-  tools: ActionTools,
-  log: (line: string) => void,
-  signal: AbortSignal,
-): Promise<void> {
-  const engine = await host.engine(signal)
-  // This tag also keeps the image in the containerd store after a rebuild has taken its name.
-  const uniqueTag = `${image}-${randomUUID().slice(0, 8)}`
-  await withContexts(origin, signal, async (read, readSecrets) => {
-    const input = await read(settings)
-    const { target, args, hidden } = settings
-    const options = {
-      ...input,
-      target,
-      args,
-      hidden,
-      labels,
-      image: uniqueTag,
-      secrets: await readSecrets(settings),
-      node: node.hostname,
-      pull: pullsBases,
-    }
-    const text = await readDockerfile(input.context, input.dockerfile)
-    await buildDockerfile(engine, text, options, tools.buildLogins, log, signal)
-    if ((await hashBuild(settings, await read(settings), signal)).hash !== hash)
-      throw new AppError('build.failed', 'Its files changed after the plan was made.', {
-        hint: 'Try again. If a program keeps writing to the build context, add those files to .dockerignore.',
-      })
-  })
-  await ensureDigest(host, uniqueTag, tools, log, signal)
-  await tagImage(engine, uniqueTag, signal, { repo: image, about: `image ${image}` })
-}
-
-/**
- * The classic image store has a digest only after a push. With only a tag, Docker would first try to pull the image
- * from the tunnel's port, which any user of the node can open. The virtual machine of a desktop has no such users.
- */
-export async function ensureDigest(
-  host: Host,
-  tag: string,
-  tools: ActionTools,
-  log: (line: string) => void,
-  signal: AbortSignal,
-): Promise<void> {
-  const built = (await listBuiltImages(await host.engine(signal), signal)).find(({ names }) =>
-    names.includes(tag),
-  )
-  if (built?.names.every((name) => !name.startsWith(`${repositoryOf(tag)}@`)) !== true) return
-  if (await isDesktopVm(host, tools, signal)) return
-  await pushToSwarmdeck(host, tag, new Set(), { registry: await tools.imageRegistry(), log }, signal)
 }
 
 export const createCopyStep = (
@@ -172,22 +116,20 @@ async function distribute(
   }: { readonly tools: ActionTools; readonly steps: StepTools; readonly log: (line: string) => void },
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const manager = (each: AbortSignal) => steps.engine(each)
-  for (const node of holders)
-    if (!(label in node.labels)) await setImageLabel(manager, node, label, true, signal)
   const { nodeIds, missing } = await copyImage(
     { image, from: holders, nodes: targets, label, log },
     tools,
-    manager,
+    (each) => steps.engine(each),
     signal,
   )
+  const received = targets.filter(({ id }) => nodeIds.has(id))
   // With the tag, a later plan recognizes the build even if its build node is gone.
-  for (const id of tag.includes('@') ? [] : [...nodeIds, ...untagged.map((node) => node.id)])
+  for (const { id } of tag.includes('@') ? [] : [...received, ...untagged])
     await tagImage(await (await tools.nodeHost(id, signal)).engine(signal), image, signal, {
       repo: tag,
       about: `image ${image}`,
     })
-  const ready = [...holders, ...targets.filter(({ id }) => nodeIds.has(id))]
+  const ready = [...holders, ...received]
   const stranded = services.find(
     (service) =>
       listEligibleNodes([service], ready).length === 0 && listEligibleNodes([service], targets).length > 0,

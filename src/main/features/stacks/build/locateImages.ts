@@ -8,7 +8,6 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { listImages } from '../../../core/docker/api/images.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
 import { listRepoDigests } from '../../../core/images/repoDigests.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { labelMap, list } from '../../../core/docker/fieldSchemas.ts'
@@ -40,7 +39,7 @@ export interface LocatedImage {
   readonly skipped: readonly string[]
 }
 
-/** The built images on each ready node by node ID, or the reason why the node did not list them. */
+/** The images of apps and stacks on each ready node by node ID, or the reason why the node did not list them. */
 export type NodeImages = ReadonlyMap<string, ImageList | string>
 
 interface ImageList {
@@ -67,11 +66,6 @@ const imageSchema = z
   }))
 type Image = z.infer<typeof imageSchema>
 
-export async function listBuiltImages(engine: Engine, signal: AbortSignal): Promise<Image[]> {
-  const filters = { reference: [localImageName('*_build')] }
-  return z.array(imageSchema).parse(await listImages(engine, signal, { filters, noTimeout: true }))
-}
-
 export async function readNodeImages(
   nodes: readonly SwarmNode[],
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
@@ -80,11 +74,12 @@ export async function readNodeImages(
   const ready = nodes.filter(({ state }) => state === 'ready')
   const found = new Map<string, ImageList | string>(ready.map(({ id }) => [id, 'it did not respond']))
   const deadline = withTimeout(signal, TIMEOUT_MS)
+  const filters = { reference: [localImageName('*')] }
   const reads = forEachConcurrent(ready, CONCURRENCY, async ({ id }) => {
     try {
       const host = await nodeHost(id, deadline)
-      const images = await listBuiltImages(await host.engine(deadline), deadline)
-      found.set(id, { images, canTunnel: host.listen !== undefined })
+      const listed = await listImages(await host.engine(deadline), deadline, { filters, noTimeout: true })
+      found.set(id, { images: z.array(imageSchema).parse(listed), canTunnel: host.listen !== undefined })
     } catch (error) {
       if (!deadline.aborted) found.set(id, summarizeError(error))
     }

@@ -10,7 +10,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, mapIn, textIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { keyOf, mapIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { imageName } from '../../images/index.ts'
@@ -33,6 +33,8 @@ interface NamingOptions {
   readonly mayReadFolder?: boolean | undefined
   /** Also returns the builds of images that already have a name. */
   readonly rebuild?: boolean | undefined
+  /** The builds, if the files are already loaded. */
+  readonly resolved?: ReadonlyMap<string, ResolvedBuild>
 }
 
 const MAX_CACHED_COMMITS = 200
@@ -41,13 +43,13 @@ const hashesByCommit = new Map<string, readonly BuildDigest[]>()
 
 /** Files whose images already have a name are returned unchanged, so an edit or a rollback builds nothing. */
 export async function nameBuilds(
-  given: StackSource,
-  { stack, git, mayReadFolder = false, rebuild }: NamingOptions,
+  source: StackSource,
+  { stack, git, mayReadFolder = false, rebuild, resolved }: NamingOptions,
   signal: AbortSignal,
 ): Promise<{ readonly source: StackSource; readonly builds: readonly ImageBuild[] }> {
-  const source = rebuild ? withoutBuildNames(given) : given
   const record = readProjectRecord(source)
-  const unbuilt = record === null ? [] : listImages(source).filter(({ image }) => image === UNBUILT_IMAGE)
+  const images = readBuiltImages(source)
+  const unbuilt = images.list.filter(({ written }) => rebuild || written === UNBUILT_IMAGE)
   if (record === null || unbuilt.length === 0) return { source, builds: [] }
   if (record.origin === 'folder' && !mayReadFolder)
     throw new AppError(
@@ -58,9 +60,9 @@ export async function nameBuilds(
       },
     )
   const origin = { source, kind: record.origin, git }
-  const settings = [...resolveBuilds(source)].filter(([service]) =>
-    unbuilt.some((each) => each.service === service),
-  )
+  // The loader leaves out the builds of images that have a name.
+  const all = (!rebuild && resolved) || resolveBuilds(withoutBuildNames(source))
+  const settings = [...all].filter(([service]) => unbuilt.some((each) => each.service === service))
   const hashes = await hashBuilds(settings, origin, signal)
   const registry = record.choices[REGISTRY_CHOICE]?.text?.trim().replace(/\/$/, '') ?? ''
   const builds = new Map<string, ImageBuild>()
@@ -70,12 +72,9 @@ export async function nameBuilds(
     const services = [...(builds.get(hash)?.services ?? []), service]
     builds.set(hash, { image, hash, crlfScripts, copies, services, settings: build, origin })
   }
-  const all = [...builds.values()]
-  const findImage = (service: string) => all.find(({ services }) => services.includes(service))?.image
-  return {
-    source: setImages(source, (service, image) => (image === UNBUILT_IMAGE ? findImage(service) : undefined)),
-    builds: all,
-  }
+  for (const { image, services } of builds.values())
+    for (const { service, node } of unbuilt) if (services.includes(service)) node.value = image
+  return { source: images.toSource(), builds: [...builds.values()] }
 }
 
 async function hashBuilds(
@@ -110,38 +109,31 @@ export const withPrefix = (error: unknown, sentence: string): unknown =>
 
 /** Reverts `nameBuilds`, so that a merge does not take the names for edits. */
 export function withoutBuildNames(source: StackSource): StackSource {
-  const builds = readProjectRecord(source)?.builds ?? {}
-  return setImages(source, (service, image) =>
-    Object.hasOwn(builds, service) && isBuildTag(image) ? UNBUILT_IMAGE : undefined,
-  )
+  const images = readBuiltImages(source)
+  for (const { node } of images.list) node.value = UNBUILT_IMAGE
+  return images.toSource()
 }
 
-const listImages = (source: StackSource) =>
-  source.files
-    .filter(({ path }) => source.compose.includes(path))
-    .flatMap(({ path, text }) => listServices(new YamlFile(path, text)))
-
-const listServices = (file: YamlFile) =>
-  (mapIn(file.root, 'services')?.items ?? []).flatMap(({ key, value }) =>
-    isMap(value) ? { service: keyOf(key), image: textIn(value, 'image') ?? '', node: value } : [],
+/** Lists the YAML nodes of the images that Swarmdeck names. `toSource` writes the files in which one has changed. */
+function readBuiltImages(source: StackSource) {
+  const builds = readProjectRecord(source)?.builds ?? {}
+  const parsed = source.files
+    .filter(({ path }) => source.compose.includes(path) && Object.keys(builds).length > 0)
+    .map((file) => ({ file, yaml: new YamlFile(file.path, file.text) }))
+  const list = parsed.flatMap(({ file, yaml }) =>
+    (mapIn(yaml.root, 'services')?.items ?? []).flatMap((pair) => {
+      const [service, node] = [keyOf(pair.key), isMap(pair.value) ? valueOf(pair.value, 'image') : null]
+      if (!isScalar(node) || !Object.hasOwn(builds, service)) return []
+      const written = String(node.value)
+      return written === UNBUILT_IMAGE || isBuildTag(written) ? { service, node, written, file, yaml } : []
+    }),
   )
-
-/** @param replace returns undefined to keep the image */
-function setImages(
-  source: StackSource,
-  replace: (service: string, image: string) => string | undefined,
-): StackSource {
-  const files = source.files.map((file) => {
-    if (!source.compose.includes(file.path)) return file
-    const yaml = new YamlFile(file.path, file.text)
-    let isChanged = false
-    for (const { service, image, node } of listServices(yaml)) {
-      const [next, scalar] = [replace(service, image), valueOf(node, 'image')]
-      if (next === undefined || !isScalar(scalar)) continue
-      scalar.value = next
-      isChanged = true
-    }
-    return isChanged ? { ...file, text: yaml.text() } : file
+  const toSource = (): StackSource => ({
+    ...source,
+    files: source.files.map((file) => {
+      const changed = list.find((each) => each.file === file && each.node.value !== each.written)
+      return changed === undefined ? file : { ...file, text: changed.yaml.text() }
+    }),
   })
-  return { ...source, files }
+  return { list, toSource }
 }

@@ -103,6 +103,9 @@ export async function planBuiltImages(
     const current = listAllImages(found).find(({ names }) => names.includes(imageOf(spec)))
     return warnAboutHiddenCopies(service, build, { spec, hashes: current?.labels[COPIES_LABEL] ?? '' })
   })
+  const reused = builds.filter(
+    ({ image, settings }) => (settings.pull || settings.noCache) && !rebuild && !isMissing(image),
+  )
   const future = {
     ...state,
     nodes: new Map(nodes.map((node) => [node.id, withFutureLabels(node, existing)])),
@@ -114,9 +117,22 @@ export async function planBuiltImages(
     needsCopies: existing.some(
       ({ label, holders, targets }) => targets.length > 0 || holders.some(({ labels }) => !(label in labels)),
     ),
-    findings: [...existing.flatMap((each) => findProblems(each, future)), ...hidden],
+    findings: [
+      ...existing.flatMap((each) => findProblems(each, future)),
+      ...hidden,
+      ...reused.map(describeReuse),
+    ],
   }
 }
+
+const describeReuse = ({ services, settings }: ImageBuild): PlanFinding => ({
+  severity: 'note',
+  code: 'plan.buildReused',
+  message: `“${settings.pull ? 'pull' : 'no_cache'}” applies only to a new build, and the files of ${formatList(services)} are already built.`,
+  hint: 'To build them again, select “Rebuild with fresh base images”.',
+  item: null,
+  place: null,
+})
 
 /** Prefers a node that can run the services, so that the image has their platform. */
 function chooseNode(

@@ -10,7 +10,8 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { createCopyStep, ensureDigest } from './imageSteps.ts'
+import { ensureDigest } from '../../images/index.ts'
+import { createCopyStep } from './imageSteps.ts'
 import { listEligibleNodes, locateImages, readNodeImages, withBuildConstraint } from './locateImages.ts'
 
 interface BuiltImageRestore {
@@ -49,7 +50,7 @@ export async function* restoreBuiltImage(
   if (image === undefined && loadArchive !== null && node !== undefined) {
     yield { detail: `Loading the image on ${node.hostname}` }
     await loadArchive(node, tag)
-    await ensureDigest(await tools.nodeHost(node.id, signal), tag, tools, () => {}, signal)
+    yield* ensureDigest(await tools.nodeHost(node.id, signal), tag, tools, signal)
     image = await locate(tag)
   }
   if (image === undefined)

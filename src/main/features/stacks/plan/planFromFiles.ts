@@ -45,8 +45,8 @@ export async function planSource(
 ): Promise<PendingPlan> {
   const { loader = createStackLoader() } = request
   const load = async (source: StackSource) => assertValid(await loader(source, signal), request)
-  await load(request.source)
-  const named = await nameBuilds(request.source, { ...request, git: context.stacks.git }, signal)
+  const { builds: resolved } = await load(request.source)
+  const named = await nameBuilds(request.source, { ...request, git: context.stacks.git, resolved }, signal)
   const original = await load(named.source)
   const planning = await startPlanning(context, request, original.file, signal)
 
@@ -128,12 +128,12 @@ function toReviewablePlan(
   }
 }
 
-function assertValid({ file, problems, check }: LoadResult, request: PlanRequest) {
+function assertValid({ file, problems, check, builds }: LoadResult, request: PlanRequest) {
   const usedNames = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
   if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
   const errors = problems.filter(({ severity }) => severity === 'error')
   if (file === null || errors.length > 0) throw invalidFilesError(problems, request.stack)
-  return { file, problems, check }
+  return { file, problems, check, builds }
 }
 
 /**

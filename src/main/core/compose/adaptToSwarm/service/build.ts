@@ -13,6 +13,7 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { readBuildSecrets } from './buildSecrets.ts'
+import { readStages } from './builtImage.ts'
 
 type BuildSection = Readonly<Record<string, PlainValue>>
 
@@ -34,14 +35,22 @@ function listArguments(args: PlainValue = null): readonly PlainValue[] {
 
 const isList = (value: PlainValue): value is readonly PlainValue[] => Array.isArray(value)
 
+const withTag = (image: string) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)
+
+/** Returns the services whose build Compose would tag as `image`. */
+const findBuilders = ({ stack }: RuleContext, image: string): RuleContext[] =>
+  [...stack.services.values()].filter(
+    (each) =>
+      hasKey(each.node, 'build') &&
+      withTag(imageOf(each) || `${stack.name}-${each.service}`) === withTag(image),
+  )
+
 /** Must run before any `build` or `image` is replaced. As in Compose, a service can use another's built image. */
 export function recordBuild(context: RuleContext): void {
   const { stack, service } = context
-  const withTag = (image: string) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`)
-  const builders = [...stack.services.values()].filter(
-    (each) => withTag(imageOf(each) || `${stack.name}-${each.service}`) === withTag(imageOf(context)),
-  )
-  const section = [context, ...builders].map(buildSectionOf).find((each) => each !== null)
+  const section = [context, ...findBuilders(context, imageOf(context))]
+    .map(buildSectionOf)
+    .find((each) => each !== null)
   if (section === undefined) return
   const read = (key: string) => (typeof section[key] === 'string' ? section[key] : undefined)
   const build: ProjectBuild = {
@@ -49,10 +58,30 @@ export function recordBuild(context: RuleContext): void {
     dockerfile: read('dockerfile') ?? 'Dockerfile',
     inline: read('dockerfile_inline'),
     target: read('target'),
+    pull: read('pull'),
+    noCache: read('no_cache'),
     args: listArguments(section['args']).filter((each) => typeof each === 'string'),
     secrets: readBuildSecrets(context, section['secrets']),
   }
   stack.builds.set(service ?? '', build)
+  if (stack.conversion === undefined) refuseBuiltBase(context)
+}
+
+/** No image gets its name from the Compose file, so the build would fail, or use an old image of that name. */
+function refuseBuiltBase(context: RuleContext): void {
+  const bases = readStages(context)?.usedImages.filter((each) => withTag(each) !== withTag(imageOf(context)))
+  const [base] = bases?.flatMap((image) => findBuilders(context, image)) ?? []
+  if (base === undefined) return
+  context.propose({
+    key: 'build',
+    idSuffix: 'base',
+    effect: 'refused',
+    title: `The build starts from the image of ${base.service}`,
+    reason: 'Swarmdeck builds each image separately, under its own name.',
+    hint: 'Make both images stages of one Dockerfile, and choose each stage with “target”.',
+    switchable: false,
+    report: () => ['error', 'unsupported'],
+  })
 }
 
 export function adaptBuild(context: RuleContext): void {

@@ -5,24 +5,26 @@ import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.
 import { stub } from '../../../../testing/stub.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { ensureDigest } from './imageSteps.ts'
+import { ensureDigest } from './distributeImage.ts'
 
 const TAG = localImageName('shop_build:0123456789ab')
 
 /** The node has the classic image store, and cannot connect back to Swarmdeck. */
 async function ensure(socket: string | null, overSsh: boolean, RepoDigests: string[] = []) {
   const image = { Id: 'sha256:a', Created: 1, RepoTags: [TAG], RepoDigests }
-  const { engine, close } = await fakeEngine(bodiesByPath({ '/images/json': [image] }))
+  const { engine, close } = await fakeEngine(bodiesByPath({ [`/images/${TAG}/json`]: image }))
   onTestFinished(close)
   const shell = () => Promise.reject(new AppError('host.noShell', 'There is no shell.'))
   const host = stub<Host>({ engine: async () => engine, shell, overSsh })
   const tools = stub<ActionTools>({ socket, imageRegistry: async () => ({}) })
-  return ensureDigest(host, TAG, tools, () => {}, new AbortController().signal)
+  const updates = ensureDigest(host, TAG, tools, new AbortController().signal)
+  return (await updates.next()).value
 }
 
 test('an image without a digest may run only in a desktop’s virtual machine', async () => {
-  await ensure('/run/docker.sock', false)
+  expect(await ensure('/run/docker.sock', false)).toBe(TAG)
   await expect(ensure('/run/docker.sock', true)).rejects.toMatchObject({ code: 'ssh.forwardRefused' })
   await expect(ensure(null, false)).rejects.toMatchObject({ code: 'ssh.forwardRefused' })
-  await ensure(null, false, [localImageName('shop_build@sha256:b')])
+  const pinned = localImageName('shop_build@sha256:b')
+  expect(await ensure(null, false, ['other@sha256:c', pinned])).toBe(pinned)
 })
