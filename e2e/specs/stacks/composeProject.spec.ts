@@ -106,24 +106,23 @@ test(
       await expect(stack.name).toHaveValue('notes')
       await expect(stack.problems.locator('[data-current]')).toHaveText('none')
       await screen.button('Review and deploy').click()
-      await expect(main.getByRole('log', { name: 'Build log' })).toContainText('COPY', longTimeout)
       await deploy('converged')
+      await expect(main.getByRole('log', { name: 'Build log' })).toContainText('COPY')
       await main.getByRole('link', { name: 'Open notes' }).click()
       expect(await clicks()).toBe(3)
       await expect.poll(readPage).toEqual(['Notes 1', 'first note', 'footer 1'])
     })
 
-    await test.step('a failed build names its service and step, and can be retried', async () => {
+    await test.step('a failed build names its service and step', async () => {
       write({ 'web/Dockerfile': `${files['web/Dockerfile']}RUN exit 7\n` })
       await readFolderAgain()
-      await expect(main.getByRole('alert')).toContainText(/web.*RUN exit 7/, longTimeout)
+      await deploy('failed')
+      await expect(main.getByRole('alert')).toContainText(/web.*RUN exit 7/)
     })
 
     await test.step('a change of the code and a mounted file', async () => {
       const before = await migrations()
       write({ 'web/Dockerfile': files['web/Dockerfile'], 'web/title.txt': 'Notes 2\n' })
-      await screen.button('Retry').click()
-      await expect(stack.summary).toBeVisible(longTimeout)
       write({ 'footer.txt': 'footer 2\n' })
       await readFolderAgain()
       await deploy('converged')
@@ -136,7 +135,7 @@ test(
       write({ 'migrate/schema.sql': 'ALTER TABLE nots ADD author text;\n', 'web/title.txt': 'Notes 3\n' })
       await readFolderAgain()
       await deploy('failed')
-      await expect(main.getByRole('log')).toContainText('relation "nots" does not exist')
+      await expect(main.getByRole('log').first()).toContainText('relation "nots" does not exist')
       expect(await readPage()).toEqual(['Notes 2', 'first note', 'footer 2'])
       expect(await docker.tasks('notes_web')).toMatchObject([{ ID: before[0]?.['ID'] }])
     })

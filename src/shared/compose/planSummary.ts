@@ -28,7 +28,8 @@ export function summarizePlan({
   items,
   findings,
   folders,
-}: Pick<StackPlan, 'items' | 'findings' | 'folders'>): string {
+  builds,
+}: Pick<StackPlan, 'items' | 'findings' | 'folders' | 'builds'>): string {
   const errors = findings.filter(({ severity }) => severity === 'error').length
   if (errors > 0) return `${count(errors, 'error')} to fix first.`
   const failing = new Set(findings.filter(preventsStart).map(({ item }) => item))
@@ -51,6 +52,7 @@ export function summarizePlan({
     ...(failing.size === 0
       ? []
       : [`${failing.size === 1 ? firstFailing : count(failing.size, 'service')} cannot start`]),
+    ...(builds ? [`${count(builds.length, 'image')} will be built`] : []),
     ...describe(['remove'], 'be removed', 'stop'),
     ...describe(['update', 'replace'], 'change', 'start'),
     ...describe(['create'], 'be created', 'start'),

@@ -401,7 +401,7 @@ export const stackPlan = z.object({
   items: z.array(planItem),
   /** The host folders that the deploy creates first. `node` is a hostname. */
   folders: z.array(z.object({ path: z.string(), node: z.string() })).optional(),
-  /** The images that `stack.build` must build first. The stack is then planned again. `node` is a hostname. */
+  /** The images that the deploy builds first. `stack.build` only builds them. `node` is a hostname. */
   builds: z
     .array(z.object({ services: z.array(z.string()), image: z.string(), node: z.string() }))
     .optional(),

@@ -25,6 +25,8 @@ import { OperationAdvice } from '../../operations/OperationAdvice.tsx'
 import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
 import { OperationSteps } from '../../operations/OperationSteps.tsx'
+import { withoutShownError } from '../../operations/repeatedErrors.ts'
+import { LogText } from '../../apps/BuildLogPanel.tsx'
 import { serviceReason } from '../../services/serviceColumns.tsx'
 import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
@@ -112,6 +114,13 @@ export function DeployProgress(props: DeployProgressProps) {
           )}
         </Panel>
         <StackServices connectionId={connectionId} stack={stack} />
+        {operation.steps.some(({ facts }) => facts?.isBuild) && (
+          <div className={classes.wide}>
+            <Panel title="Output">
+              <LogText fromEnd lines={toLogLines(operation)} />
+            </Panel>
+          </div>
+        )}
       </div>
       <footer className={classes.foot} data-end>
         <div className={classes.footRow}>
@@ -134,6 +143,12 @@ export function DeployProgress(props: DeployProgressProps) {
     </>
   )
 }
+
+const toLogLines = ({ log, startedAt, error }: Operation) =>
+  log.flatMap((line) => {
+    const text = withoutShownError(line.text, error?.message ?? '')
+    return text === '' ? [] : { at: (Date.parse(line.at) - Date.parse(startedAt)) / 1000, text }
+  })
 
 const renameDetails = z.object({ newName: newObjectName })
 
@@ -170,7 +185,9 @@ const outcomes: Readonly<Record<Operation['state'], (stack: string) => string>> 
 
 function describeOutcome(stack: string, operation: Operation): string {
   if (!isBeforeTurn(operation)) return outcomes[operation.state](stack)
-  return operation.state === 'running' ? 'This deploy is queued.' : 'This deploy did not start.'
+  if (operation.state !== 'running') return 'This deploy did not start.'
+  const isBuilding = operation.steps.some(({ state, facts }) => state === 'running' && facts?.isBuild)
+  return isBuilding ? 'The images are being prepared.' : 'This deploy is queued.'
 }
 
 function StopButton({ operation }: { readonly operation: Operation }) {

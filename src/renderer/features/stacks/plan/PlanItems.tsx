@@ -28,6 +28,14 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
   const unchanged = plan.items.filter(({ verb }) => verb === 'leave').length
   const items = plan.items.filter(({ verb }) => showsUnchanged || verb !== 'leave').sort(compareItems)
   const failing = new Set(plan.findings.filter(preventsStart).map(({ item }) => item))
+  const preparations = [
+    ...(plan.builds ?? []).map(({ services, node }) => ({
+      action: 'Build image',
+      name: services.join(', '),
+      node,
+    })),
+    ...(plan.folders ?? []).map(({ path, node }) => ({ action: 'Create folder', name: path, node })),
+  ]
   return (
     <Panel
       title="Changes"
@@ -40,7 +48,7 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
         )
       }
     >
-      {items.length === 0 && plan.folders === undefined ? (
+      {items.length === 0 && preparations.length === 0 ? (
         <p className={classes.none}>None.</p>
       ) : (
         <ul className={classes.items}>
@@ -53,13 +61,13 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
               cannotStart={item.kind === 'service' && failing.has(item.name)}
             />
           ))}
-          {plan.folders?.map(({ path, node }) => (
-            <li key={`${node} ${path}`}>
+          {preparations.map(({ action, name, node }) => (
+            <li key={`${node} ${name}`}>
               <div className={classes.item} data-verb="create">
                 <PlanChangeIcon verb="create" />
-                <span className={classes.action}>Create folder</span>{' '}
-                <span className={classes.itemName} title={path}>
-                  {path}
+                <span className={classes.action}>{action}</span>{' '}
+                <span className={classes.itemName} title={name}>
+                  {name}
                 </span>{' '}
                 <span className={classes.remark}>on {node}</span>
               </div>

@@ -44,7 +44,6 @@ import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { PlanItems } from './PlanItems.tsx'
 import { PlanStorage } from './PlanStorage.tsx'
-import { StackBuild } from './StackBuild.tsx'
 import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 
 export interface PlanStepProps {
@@ -86,16 +85,14 @@ export function PlanStep(props: PlanStepProps) {
   const [choices, setChoices] = useState<PlanOptions>(
     props.choices ?? { prune: false, resolveImage: 'always' },
   )
-  // Each change of this state requests a new plan.
-  const [build, setBuild] = useState({ attempt: 0, finished: 0, rebuild: false })
-  const startBuild = (rebuild: boolean) => setBuild({ ...build, attempt: build.attempt + 1, rebuild })
+  const [rebuild, setRebuild] = useState(false)
   const source = 'source' in planned ? planned.source : undefined
   const record = useMemo(() => (source === undefined ? null : readProjectRecord(source)), [source])
   const { plan, isCurrent, error, refetch } = usePlan(
     connectionId,
     stack,
     planned,
-    { ...choices, build, isProject: record !== null },
+    { ...choices, rebuild, isProject: record !== null },
     props.storageNodes,
   )
   const autoDeploy = useGitAutoDeploy(connectionId, stack)
@@ -124,7 +121,6 @@ export function PlanStep(props: PlanStepProps) {
     run.reset()
     refetch()
   }
-  const needsBuild = plan?.blocked === false && (plan.builds?.length ?? 0) > 0
   // Only a commit still has the build inputs of an earlier deploy.
   const canRebuild =
     Object.keys(record?.builds ?? {}).length > 0 &&
@@ -133,7 +129,6 @@ export function PlanStep(props: PlanStepProps) {
     blocked ??
     props.blockedReason ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
-    (needsBuild ? 'The images must be built first' : null) ??
     (consent.isMissing ? 'Confirm the risk first' : null)
   const findings = plan?.findings ?? []
   const isHarmful = plan?.blocked === false && (consent.risks.length > 0 || findings.some(preventsStart))
@@ -167,15 +162,6 @@ export function PlanStep(props: PlanStepProps) {
           <PlanError error={error} onRetry={planAgain} onShow={onShow} />
         ) : plan === null ? (
           <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
-        ) : needsBuild ? (
-          <StackBuild
-            key={build.attempt}
-            plan={plan}
-            isCurrent={isCurrent}
-            finishedCount={build.finished}
-            onBuilt={() => setBuild({ ...build, finished: build.finished + 1, rebuild: false })}
-            onRetry={() => startBuild(build.rebuild)}
-          />
         ) : (
           <>
             <PlanFindings
@@ -223,12 +209,12 @@ export function PlanStep(props: PlanStepProps) {
             }}
           />
           {!hasExtraServices && pruneCheckbox}
-          {!needsBuild && canRebuild && (
-            <div>
-              <Button size="xs" variant="default" onClick={() => startBuild(true)}>
-                Rebuild with fresh base images
-              </Button>
-            </div>
+          {canRebuild && (
+            <Checkbox
+              label="Rebuild with fresh base images"
+              checked={rebuild}
+              onChange={(event) => setRebuild(event.currentTarget.checked)}
+            />
           )}
           <CommandLine commands={plan?.commands ?? []} />
         </Details>
@@ -260,7 +246,7 @@ export function PlanStep(props: PlanStepProps) {
           )}
         </div>
         <div className={classes.footRow}>
-          {plan !== null && error === null && !needsBuild && (
+          {plan !== null && error === null && (
             <p className={classes.sentence} role="status" aria-label="Plan summary">
               {summarizePlan(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
             </p>
@@ -375,11 +361,11 @@ function usePlan(
   connectionId: string,
   stack: string,
   planned: PlanInput,
-  options: PlanOptions & { readonly isProject: boolean; readonly build: { readonly rebuild: boolean } },
+  options: PlanOptions & { readonly isProject: boolean; readonly rebuild: boolean },
   storageNodes: StorageChoices | undefined,
 ): PlanState {
   const client = useClient()
-  const { prune, resolveImage, keepImages, isProject, build } = options
+  const { prune, resolveImage, keepImages, isProject, rebuild } = options
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
@@ -401,7 +387,7 @@ function usePlan(
       keepImages,
       storageNodes,
       lastVolumeCreation,
-      build,
+      rebuild,
     ],
     queryFn: ({ signal }) =>
       'source' in planned
@@ -414,7 +400,7 @@ function usePlan(
               resolveImage,
               keepImages,
               prepareStorage: true,
-              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild: build.rebuild }),
+              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild }),
               replacedProject: planned.project,
               storageNodes,
             },
