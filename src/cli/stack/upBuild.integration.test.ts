@@ -64,6 +64,25 @@ test('changes no service if a build or a rebuild gives the same image', async ()
   expect(engine.builds.map(({ query }) => query.get('pull'))).toEqual([null, null, '1'])
 })
 
+test.each(['build: .', 'image: alpine'])(
+  'asks once for a project with data and a migration (%s)',
+  async (image) => {
+    const { run, write } = await start({
+      'compose.yaml': `services:
+  web: { build: ., restart: always, volumes: [data:/data], depends_on: { migrate: { condition: service_completed_successfully } } }
+  migrate: { ${image} }
+volumes: { data: {} }`,
+    })
+    const changes: Files[] = [{}, { 'page.txt': 'two' }, { 'unused.txt': '' }]
+    for (const changed of changes) {
+      write(changed)
+      const confirm = vi.fn(async () => true)
+      const output = await run(0, 'up', { confirm })
+      expect(confirm, output).toHaveBeenCalledOnce()
+    }
+  },
+)
+
 test('neither --timeout nor --detach ends a build', async () => {
   const { engine, report } = await start()
   engine.duringBuild = () => sleep(150_000)
