@@ -24,8 +24,10 @@ async function start(files: Files = {}) {
     expect(result.code, out + err).toBe(code)
     return out + err
   }
-  const report = async (line: string): Promise<Report> =>
-    JSON.parse((await project.run(`${line} --json`)).out)
+  async function report(line: string) {
+    const parsed: Report = JSON.parse((await project.run(`${line} --json`)).out)
+    return parsed
+  }
   /** Holds the next build until `finish` is called. */
   function holdBuild() {
     const [started, finished] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
@@ -142,7 +144,7 @@ test('keeps the images of five revisions', async () => {
   expect(engine.builds).toHaveLength(6)
 })
 
-test('passes pull and no_cache to a build, and says if there is none', async () => {
+test('passes pull and no_cache to a build, and notes when nothing is built', async () => {
   const { engine, run } = await start({
     'compose.yaml': compose('{ pull: true, no_cache: "${FRESH:-true}" }'),
   })

@@ -79,21 +79,24 @@ export async function startBuildingEngine() {
   }
 
   const server = createServer((request, response) => {
-    const { method = 'GET', url = '/', headers } = request
+    const { method = 'GET', url = '/' } = request
     const { pathname, searchParams } = new URL(url, 'http://engine')
     const path = decodeURIComponent(pathname).replace(/^\/v[\d.]+/, '')
-    if (path === '/build') return void build(request, response, searchParams)
-    if (path.startsWith('/images/')) {
+    if (path === '/build') void build(request, response, searchParams)
+    else if (path.startsWith('/images/')) {
       const [status, body] = handleImage(method, path.slice('/images/'.length), searchParams)
-      return void response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body))
-    }
+      response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(body))
+    } else forwardToDemo(request, response)
+  })
+  function forwardToDemo(request: IncomingMessage, response: ServerResponse): void {
+    const { method, url, headers } = request
     const upstream = forward({ socketPath: demo.socketPath, method, path: url, headers }, (answer) => {
       response.writeHead(answer.statusCode ?? 500, answer.headers).flushHeaders()
       answer.on('error', () => response.destroy()).pipe(response)
     })
     request.pipe(upstream.on('error', () => response.destroy()))
     response.on('close', () => upstream.destroy())
-  })
+  }
   // Without a BuildKit session, a build has no secrets.
   server.on('upgrade', (_, socket) =>
     socket.resume().end('HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Length: 0\r\n\r\n'),
