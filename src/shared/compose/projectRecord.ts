@@ -83,6 +83,9 @@ const projectRecord = z.object({
 })
 export type ProjectRecord = z.infer<typeof projectRecord>
 
+/** Whether the loader reads env files, empty values and `{{` as Compose does. Older revisions keep their values. */
+export const followsCompose = (record: ProjectRecord | null): boolean => (record?.translator ?? 0) >= 2
+
 /** By the file's text. One deploy reads the record in many places, and each read would parse the whole file. */
 const recentRecords = new Map<string, ProjectRecord | null>()
 const MAX_RECENT_RECORDS = 8

@@ -18,6 +18,7 @@ import { at, entriesOf, type MapTree, type Span, type Tree } from './load/yamlTr
 import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './buildDeployRequests.ts'
 import { readBuilds, type ResolvedBuild } from './resolveBuilds.ts'
+import { escapeTemplate, mapTemplates } from './swarmTemplates.ts'
 import { warnAboutDaemonRejections } from './validate/daemonChecks.ts'
 import { warnAboutDroppedPorts } from './validate/droppedPorts.ts'
 import { checkReferences } from './validate/references.ts'
@@ -82,7 +83,7 @@ export function loadStack(source: StackSource): LoadResult {
 }
 
 function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | null {
-  const { trees, files, variables, problems } = loaded
+  const { trees, files, variables, problems, followsCompose } = loaded
   const reader = new ValueReader(problems)
   const context = {
     files,
@@ -90,6 +91,7 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
     lookupWithoutDotEnv: variables.lookupWithoutDotEnv,
     onPassThrough: (name: string, place: ComposeLocation) => variables.recordUse(name, null, place),
     problems,
+    followsCompose,
   }
   const read = { ...files.read, variables: variables.referenced }
   const laterNames = (index: number, section: string): ReadonlySet<string> =>
@@ -107,7 +109,7 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
   const file = mergeFiles([first, ...rest])
   warnAboutDroppedPorts([first, ...rest], file, (path) => spanAt(trees, path), problems)
   checkReferences(file, (path) => spanAt(trees, path), problems)
-  return file
+  return followsCompose ? mapTemplates(file, escapeTemplate) : file
 }
 
 function reportConversionProblems(

@@ -71,6 +71,28 @@ const EXEMPTIONS: Readonly<Record<string, Exemption>> = {
     }),
   'a plan names the built image': ({ owner, key, ours }, { compose }) =>
     key === 'image' && ours === UNBUILT_IMAGE && compose.has(`${owner}.build.context`),
+  'a service gets the image that another service builds': (
+    { owner, key, compose: value },
+    { compose, ours },
+  ) =>
+    (key === 'image' || (key.startsWith('build.') && value === undefined)) &&
+    !compose.has(`${owner}.build.context`) &&
+    [...compose].some(([path, image]) => {
+      const builder = path.replace(/\.image$/, '')
+      const built = key === 'image' ? ours.get(path) : compose.get(`${builder}.${key}`)
+      return (
+        builder !== path &&
+        image === compose.get(`${owner}.image`) &&
+        compose.has(`${builder}.build.context`) &&
+        built === ours.get(`${owner}.${key}`)
+      )
+    }),
+  'a disabled health check has no test': ({ owner, key, ours }, comparison) =>
+    key === 'healthcheck.test' && ours === undefined && comparison.ours.has(`${owner}.healthcheck.disable`),
+  'a host port that Compose lists twice is published once': ({ owner, key }, { compose }) => {
+    const port = /^ports\.([1-9][^. ]*)/.exec(key)?.[1]
+    return compose.has(`${owner}.ports.${port} (again).mode`)
+  },
   'a slow start is not a failure': added('healthcheck.start_period', /^120000000000$/),
   'a health check can use the service’s name': added('hostname', /./, 'healthcheck.hostname'),
   'a database has no virtual IP': added('deploy.endpoint_mode', /^dnsrr$/),
@@ -132,6 +154,18 @@ const EXEMPTIONS: Readonly<Record<string, Exemption>> = {
     key === 'content' && compose === undefined && comparison.compose.has(`${owner}.file`),
   'inline content moves to a file': ({ owner, key, compose }, comparison) =>
     key === 'file' && compose === undefined && comparison.compose.has(`${owner}.content`),
+  'content with a password becomes a secret': ({ owner, key }, { compose, ours }) => {
+    const isMoved = (name = '') =>
+      compose.has(`configs.${name}.content`) &&
+      compose.get(`configs.${name}.content`) === ours.get(`secrets.${name}.content`)
+    const [, target, field] = /^(?:configs|secrets)\.(.*)\.(\w+)$/.exec(key) ?? []
+    if (target === undefined) return owner.startsWith('configs.') && isMoved(owner.slice('configs.'.length))
+    const [config, secret] = [`${owner}.configs.${target}`, `${owner}.secrets.${target}`]
+    return (
+      isMoved(compose.get(`${config}.source`)) &&
+      compose.get(`${config}.${field}`) === ours.get(`${secret}.${field}`)
+    )
+  },
   'a variable’s value moves to a file': ({ owner, key }, comparison) =>
     ['environment', 'file', 'content'].includes(key) && isListed(comparison, `${owner}.environment`),
   'a missing folder is not created': ({ key, ours }) =>

@@ -95,6 +95,47 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
     app('ports: ["80:80"], environment: {A: 1}'),
     web('ports: !override ["81:80"], environment: !override {B: 2}'),
   ),
+  'a file has several documents': {
+    files: { 'compose.yaml': `${app('user: a, dns: [192.0.2.1]')}---\n${web('user: b, dns: [192.0.2.2]')}` },
+  },
+  'a later file is empty': pair(app('user: a'), '{}\n'),
+  '!reset names one entry of a list': pair(
+    app('environment: [A=1, B=2]'),
+    web('environment: {A: !reset null}'),
+  ),
+  '!reset follows extends': {
+    files: {
+      'compose.yaml': web(
+        'extends: base, environment: {A: !reset null}, user: !reset null',
+        '  base: {image: app:1, user: a, environment: {A: 1, B: 2}}',
+      ),
+    },
+  },
+  '!override replaces a whole service': pair(app('user: a'), 'services:\n  web: !override {image: app:2}\n'),
+  'a port range meets a single port': pair(
+    app('ports: ["9000-9002:90-92"]'),
+    web('ports: ["9001:91", "9005:91"]'),
+  ),
+  'a network in a variable merges with a mapping': pair(
+    app('networks: ["${NET}"]', 'networks: {edge: {}}'),
+    web('networks: {edge: {aliases: [shop]}}'),
+    {},
+    { NET: 'edge' },
+  ),
+  'aliases apply to the networks of a later file': pair(
+    app('container_name: shop, links: ["api:backend"]', '  api: {image: api:1}'),
+    web('networks: [edge]', '  api: {networks: [edge]}\nnetworks: {edge: {}}'),
+  ),
+  'an included file has a path with a default': {
+    files: {
+      'compose.yaml': app('user: a', 'include: [api/compose.yaml]'),
+      'api/compose.yaml':
+        'services:\n  api: {image: api:1, volumes: ["${DATA:-./data}:/data", "${CONF:-./a.conf}:/a.conf:ro"]}\n',
+      'api/.env': 'CONF=./b.conf\n',
+      'api/a.conf': 'a\n',
+      'api/b.conf': 'b\n',
+    },
+  },
   'a later file adds a profile': {
     ...pair(
       app('profiles: [a]', '  debug: {image: debug:1}'),
@@ -155,6 +196,20 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
     { 'app.env': 'NO_PROXY=\n' },
     { HTTP_PROXY: 'http://proxy.test', NO_PROXY: 'a.test' },
   ),
+  'the command and entrypoint are null': single('command: null, entrypoint: '),
+  'a host has two addresses': single('extra_hosts: {a: [192.0.2.1, "::1"], b: 192.0.2.2}'),
+  'labels are booleans': {
+    files: {
+      'compose.yaml': app(
+        'volumes: ["one:/a"], deploy: {labels: {a: true}}',
+        'networks: {default: {labels: {a: true}}}\nvolumes: {one: {labels: {a: false}}}',
+      ),
+    },
+  },
+  'label files have quotes, and labels win': single('label_file: [a.labels, b.labels], labels: [c=own]', {
+    'a.labels': 'a="one two"\nb=1\nc=1\n',
+    'b.labels': "b='$5'\n",
+  }),
   'the entrypoint is an empty list': single('entrypoint: [], command: work'),
   'the entrypoint is an empty string': single('entrypoint: "", command: work'),
   'values have double braces': single(

@@ -15,7 +15,7 @@ import { keepConversion } from './service/adoptedConversion.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase } from './service/builtImage.ts'
-import { adaptLifecycle, proposeRestartPolicy, recordOneOffServices } from './service/lifecycle.ts'
+import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
 import { adaptMounts, expandMounts } from './service/mounts.ts'
 import { adaptNetworking } from './service/networking.ts'
 import { adaptEndpoints } from './service/ports.ts'
@@ -24,6 +24,7 @@ import { adaptResources } from './service/resources.ts'
 import { keepRunningPorts } from './service/runningPorts.ts'
 import { keepRunningProject } from './service/runningProject.ts'
 import { adaptSettings } from './service/settings.ts'
+import { mayBeSetupService, proposeRestartPolicy } from './service/setupServices.ts'
 import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
@@ -96,9 +97,8 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     mounted: new Map(),
   }
   const top = createRuleContext(stack, { path: '', service: null, node: stack.root })
-  const services = translateServices(top)
+  translateServices(top)
   translateTopLevel(top)
-  for (const service of services) proposeRestartPolicy(service)
   addPortRelay(stack)
   recordProject(top, variables)
 
@@ -110,8 +110,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
   return { adaptations, problems, name: projectName, unread, source: translated }
 }
 
-/** Returns the services that are deployed. */
-function translateServices(top: RuleContext): RuleContext[] {
+function translateServices(top: RuleContext): void {
   const { stack } = top
   const section = mapIn(top.node, 'services') ?? new YAMLMap()
   for (const { key, value: node } of listDefinitions(section)) {
@@ -135,11 +134,12 @@ function translateServices(top: RuleContext): RuleContext[] {
   apply(recordBuild, keepConversion)
   if (!stack.conversion) dropBuildSecrets(stack)
   adaptStartOrder(services, omitted)
+  const possibleSetup = services.filter(mayBeSetupService)
   apply(expandMounts, adaptVolumesFrom, recordBinds, keepRunningProject, adaptService)
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
   apply(labelBuiltDatabase)
   adaptEndpoints(services)
-  return services
+  apply((service) => proposeRestartPolicy(service, possibleSetup.includes(service)))
 }
 
 function adaptService(context: RuleContext): void {

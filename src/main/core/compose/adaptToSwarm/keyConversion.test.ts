@@ -38,10 +38,10 @@ configs:
     )
   })
 
-  it('does not include secrets from stack variables', () => {
-    const { text, hint } = adaptContent('${DB_PASSWORD:-none}', { DB_PASSWORD: 'hunter2' })
+  it('does not substitute a saved value that is hidden', () => {
+    const { text, hint } = adaptContent('${DB_PASSWORD:-none}', { DB_PASSWORD: '${DB_PASSWORD}' })
     expect(text).toBe('${DB_PASSWORD:-none}\n')
-    expect(hint).toContain('stack variables that may contain secrets')
+    expect(hint).toContain('their saved values are hidden')
   })
 })
 
@@ -82,7 +82,11 @@ describe('resources', () => {
     )
     for (const each of adapted.adaptations.filter(({ effect }) => effect === 'refused'))
       expect(each.hint, each.id).not.toBe('')
-    expect(dataOf(adapted).services.dind).toEqual({ image: 'docker:dind', cap_add: ['SYS_ADMIN'] })
+    expect(dataOf(adapted).services.dind).toEqual({
+      image: 'docker:dind',
+      cap_add: ['SYS_ADMIN'],
+      deploy: { restart_policy: { condition: 'on-failure' } },
+    })
     expect(dataOf(adapted).services.gpu.deploy.resources).toEqual({
       limits: { cpus: '0.5', memory: '512M' },
       reservations: {},

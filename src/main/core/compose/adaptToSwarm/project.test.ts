@@ -25,7 +25,10 @@ function translate(text: string, { others, choices = {}, isLocal = false, ...res
     record,
     services: Object.fromEntries(file?.services.map((service) => [service.name, service]) ?? []),
     builds: Object.fromEntries(resolveBuilds(result.source)),
-    questions: result.adaptations.filter(({ effect }) => effect === 'asked').map(({ id }) => id),
+    // Most services here have no port. setupServices.test.ts covers the question that this raises.
+    questions: result.adaptations.flatMap(({ id, effect }) =>
+      effect === 'asked' && !id.endsWith('.restart_policy') ? id : [],
+    ),
     notes: record.notes.map(({ severity, code }) => `${severity} ${code}`),
   }
 }

@@ -2,6 +2,7 @@
 // The result has each file in two forms: `rawTrees` keeps the `${NAME}` references, and `trees` has the
 // variables substituted.
 import {
+  followsCompose,
   readProjectRecord,
   type ProjectRecord,
   PROJECT_KEY,
@@ -27,6 +28,7 @@ export interface LoadedFiles {
   readonly problems: Problems
   /** The errors that the translation of a project found. */
   readonly refusals: ProjectRecord['notes']
+  readonly followsCompose: boolean
 }
 
 export function loadFiles(source: StackSource): LoadedFiles {
@@ -59,7 +61,7 @@ export function loadFiles(source: StackSource): LoadedFiles {
   const trees = rawTrees.map((tree) => interpolate(tree, variables, problems))
   if (source.readsDotEnv === false) warnAboutIgnoredDotEnv(source, variables, problems)
   const refusals = record?.notes.filter(({ severity }) => severity === 'error') ?? []
-  return { rawTrees, trees, files, variables, problems, refusals }
+  return { rawTrees, trees, files, variables, problems, refusals, followsCompose: followsCompose(record) }
 }
 
 const withoutRecord = (tree: MapTree): MapTree => ({

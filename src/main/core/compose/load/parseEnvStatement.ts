@@ -26,6 +26,14 @@ export interface EnvStatement {
  */
 type OnStrayDollar = (unsetName: string | null) => void
 
+/** The first line of a project's env file that keeps Docker's syntax. Version 0.3 wrote it too. */
+export const LITERAL_HEADER =
+  '# For docker stack deploy: all that follows the = is the value, quotes and # too.'
+
+/** Whether everything after the = in an `env_file` is the value. */
+export const isLiteralEnvFile = ({ text }: { readonly text: string }, followsCompose: boolean): boolean =>
+  !followsCompose || text.startsWith(LITERAL_HEADER)
+
 const assignmentPattern =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
 /**
@@ -42,7 +50,7 @@ export function parseEnvStatement(
   text: string,
   offset: number,
   lookup: EscapedLookup,
-  onStrayDollar: OnStrayDollar,
+  onStrayDollar: OnStrayDollar = () => {},
 ): EnvStatement {
   assignmentPattern.lastIndex = offset
   const { name = null, sign } = assignmentPattern.exec(text)?.groups ?? {}
@@ -108,7 +116,7 @@ function expand(text: string, lookup: EscapedLookup, onStrayDollar: OnStrayDolla
       continue
     }
     const value = name === undefined ? '$$' : lookup(name)
-    if (name !== undefined && value === undefined && operator === '') onStrayDollar(name)
+    if (name !== undefined && value === undefined && !/[-+]/.test(operator)) onStrayDollar(name)
     if (braced === undefined) result += value ?? ''
     else {
       result += applyOperator(value, operator, () => expand(text.slice(offset, end), lookup, onStrayDollar))

@@ -3,11 +3,12 @@
 import type { ComposeLocation } from '../../../../shared/model/swarm/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
+import { isLiteralEnvFile } from './parseEnvStatement.ts'
 import type { Files } from './stackFileLookup.ts'
 import type { Path, Problems } from './problems.ts'
 import { nullableMappingOf, setOwn, textOf, textOrTextsOf } from './valueReader.ts'
 import { at, entriesOf, itemsOf, placeOf, type SourceText, type Span, type Tree } from './yamlTree.ts'
-import type { Lookup } from './variables.ts'
+import { readAssignments, type Lookup } from './variables.ts'
 
 export interface EnvironmentContext {
   readonly files: Files
@@ -20,6 +21,7 @@ export interface EnvironmentContext {
    */
   readonly onPassThrough: (name: string, place: ComposeLocation) => void
   readonly problems: Problems
+  readonly followsCompose: boolean
 }
 
 /** Returns undefined if the service has neither `environment` nor `env_file`. */
@@ -31,7 +33,7 @@ export function environmentOf(
   const result: Record<string, string | null> = {}
   const envFile = at(service, 'env_file')
   const inline = nullableMappingOf(at(service, 'environment'))
-  const fromFiles: Record<string, string | null> = {}
+  const fromFiles = new Map<string, string>()
   for (const file of textOrTextsOf(envFile) ?? []) {
     const stackFile = context.files.resolve(file, path.join('.'))
     if (stackFile === undefined) {
@@ -45,16 +47,35 @@ export function environmentOf(
       continue
     }
     const text = decodeText(stackFile, context.problems)
-    if (text !== null) readLines(context, text, fromFiles)
+    if (text !== null) readServiceEnvFile(context, text, inline ?? {}, fromFiles)
   }
   for (const { name, span } of findBareNames(at(service, 'environment')))
     context.onPassThrough(name, placeOf(span))
   for (const item of itemsOf(at(service, 'environment'))) {
     warnAboutQuotes(context.problems, [...path, 'environment'], item.span, textOf(item) ?? '')
   }
-  mergeVariables(result, fromFiles, context)
+  mergeVariables(result, Object.fromEntries(fromFiles), context)
   mergeVariables(result, inline ?? {}, context)
   return envFile === undefined && inline === undefined ? undefined : result
+}
+
+type EnvFileContext = Pick<EnvironmentContext, 'lookup' | 'onPassThrough' | 'problems' | 'followsCompose'>
+
+/** Adds the file's variables to `values`. In Compose, they can refer to the service's `environment`. */
+export function readServiceEnvFile(
+  context: EnvFileContext,
+  source: SourceText,
+  inline: NullableMapping,
+  values: Map<string, string>,
+): void {
+  if (isLiteralEnvFile(source, context.followsCompose)) return readLines(context, source, values)
+  const find = (name: string, place: ComposeLocation, isBare = false) => {
+    const value = context.lookup(name)
+    // The name of an unset variable may be part of a password, so it is not listed.
+    if (isBare || value !== undefined) context.onPassThrough(name, place)
+    return value ?? (Object.hasOwn(inline, name) ? (inline[name] ?? undefined) : undefined)
+  }
+  readAssignments(source, find, context.problems, values, (name, place) => find(name, place, true))
 }
 
 function findBareNames(
@@ -86,15 +107,16 @@ function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLo
 
 /**
  * Fills in both `KEY` and `KEY=` from the stack's variables, as the Docker CLI does. Only the bare `KEY` also
- * falls back to `.env`.
+ * falls back to `.env`. In Compose, `KEY=` stays empty.
  */
 function mergeVariables(
   result: Record<string, string | null>,
   variables: NullableMapping,
-  { lookup, lookupWithoutDotEnv }: EnvironmentContext,
+  { lookup, lookupWithoutDotEnv, followsCompose }: EnvironmentContext,
 ): void {
   for (const [key, value] of Object.entries(variables)) {
-    const external = value === null ? lookup(key) : value === '' ? lookupWithoutDotEnv(key) : undefined
+    const external =
+      value === null ? lookup(key) : value === '' && !followsCompose ? lookupWithoutDotEnv(key) : undefined
     setOwn(result, key, external ?? value)
   }
 }
@@ -104,9 +126,9 @@ function mergeVariables(
  * variables, and is omitted if no such variable is set.
  */
 function readLines(
-  { lookup, onPassThrough, problems }: EnvironmentContext,
+  { lookup, onPassThrough, problems, followsCompose }: EnvFileContext,
   source: SourceText,
-  result: Record<string, string | null>,
+  result: Map<string, string>,
 ): void {
   let offset = 0
   for (const raw of source.text.split('\n')) {
@@ -134,7 +156,9 @@ function readLines(
         'Use NAME=value without spaces around the =.',
       )
     } else if (equalsIndex !== -1) {
-      setOwn(result, name, line.slice(equalsIndex + 1))
+      result.set(name, line.slice(equalsIndex + 1))
+      // In a project, the user asked for literal values.
+      if (followsCompose) continue
       warnAboutQuotes(problems, [], place, line)
       if (/=.*\s#/.test(line)) {
         problems.warning(
@@ -156,7 +180,7 @@ function readLines(
     } else {
       onPassThrough(name, place)
       const external = lookup(name)
-      if (external !== undefined) setOwn(result, name, external)
+      if (external !== undefined) result.set(name, external)
     }
   }
 }

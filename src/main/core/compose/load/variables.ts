@@ -76,19 +76,35 @@ export class Variables {
  * Parses `.env` as Compose does. A `$VAR` in a value is looked up in the stack's variables first, and then in
  * the earlier lines of the file.
  */
-export function readEnvFile(
+export const readEnvFile = (
   source: SourceText,
   explicitVariables: Readonly<Record<string, string>>,
   problems: Problems,
+): ReadonlyMap<string, string> =>
+  readAssignments(
+    source,
+    (name) => (Object.hasOwn(explicitVariables, name) ? explicitVariables[name] : undefined),
+    problems,
+  )
+
+/**
+ * Parses an env file as Compose does, and adds its variables to `values`.
+ * @param inherit returns the value for a name that is listed without a value
+ */
+export function readAssignments(
+  source: SourceText,
+  lookup: (name: string, place: ComposeLocation) => string | undefined,
+  problems: Problems,
+  values = new Map<string, string>(),
+  inherit?: typeof lookup,
 ): ReadonlyMap<string, string> {
   const { text } = source
-  const values = new Map<string, string>()
-  const find: EscapedLookup = (name) => {
-    const value = Object.hasOwn(explicitVariables, name) ? explicitVariables[name] : values.get(name)
-    return value === undefined ? undefined : escapeDollars(value)
-  }
   for (let offset = 0; offset < text.length;) {
     const from = offset
+    const find: EscapedLookup = (name) => {
+      const value = lookup(name, source.locate(from, from)) ?? values.get(name)
+      return value === undefined ? undefined : escapeDollars(value)
+    }
     let usesUnsetVariable = false
     const { name, value, end, hasBadQuotes } = parseEnvStatement(text, from, find, (unsetName) => {
       usesUnsetVariable ||= unsetName !== null
@@ -112,6 +128,9 @@ export function readEnvFile(
           'Use $$ for a dollar sign, or put the value in single quotes.',
         )
       }
+    } else if (name !== null) {
+      const inherited = inherit?.(name, place)
+      if (inherited !== undefined) values.set(name, inherited)
     } else if (hasBadQuotes) {
       problems.error(
         'envLine',
@@ -120,7 +139,7 @@ export function readEnvFile(
         'This value has an unclosed or unescaped quote.',
         'Close the quotes, and escape any quote inside the value with a backslash.',
       )
-    } else if (name === null && !/^\s*(?:#|$)/.test(raw)) {
+    } else if (!/^\s*(?:#|$)/.test(raw)) {
       problems.error(
         'envLine',
         [],

@@ -32,6 +32,8 @@ describe('a service that the daemon rejects', () => {
     ['deploy: {resources: {limits: {memory: "512"}}}', '512 bytes of memory is below the minimum.'],
     ['volumes: ["/a:/data", "/b:/data"]', 'it mounts /data twice.'],
     ['environment: ["NODE={{.Node.HOSTNAME}}"]', '{{.Node.HOSTNAME}} is not a valid placeholder.'],
+    ['environment: {PASSWORD: "a{{hunter2"}', 'the {{ in PASSWORD is not a valid placeholder.'],
+    ['volumes: ["/srv/{{ name }}:/data"]', 'the {{ in source is not a valid placeholder.'],
     ['hostname: "{{.Name}}"', '{{.Name}} is not a valid placeholder.'],
     [
       'deploy: {endpoint_mode: dnsrr}\n    ports: ["80:80"]',

@@ -9,6 +9,7 @@ import { parseNanoCpus } from '../convert/deploySettings.ts'
 import { isAbsolute } from '../load/mountSpec.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/yamlTree.ts'
+import { findInvalidAction, mapTemplates } from '../swarmTemplates.ts'
 
 /** `path` is the key path of the rejected setting within its service or network. */
 type Rejection = readonly [path: Path, message: string, hint: string]
@@ -32,13 +33,16 @@ export function warnAboutDaemonRejections(
       checkDeploy(service),
       checkHostNetwork(service, file),
       checkMounts(service),
-      checkTemplates(service),
     ]
     report(
       ['services', service.name],
       checks.flatMap((check) => [...check]),
     )
   }
+  mapTemplates(file, (text, path) => {
+    report(path, checkTemplate(text, path))
+    return text
+  })
   for (const [name, { driver = '', external }] of Object.entries(file.networks)) {
     if (external === true || !localDrivers.includes(driver) || !file.services.some(usesNetwork(name)))
       continue
@@ -185,23 +189,11 @@ function* checkMounts({ name, volumes = [] }: ComposeService): Generator<Rejecti
   }
 }
 
-/** Checks placeholders such as `{{.Node.Hostname}}`, which Docker expands for each task. */
-function* checkTemplates({ name, hostname = '', environment = {} }: ComposeService): Generator<Rejection> {
-  const texts = [
-    [['hostname'], hostname],
-    ...Object.entries(environment).map(([key, value]) => [['environment', key], value ?? ''] as const),
-  ] as const
-  for (const [path, text] of texts) {
-    for (const [placeholder, field = ''] of text.matchAll(/\{\{ ?\.([\w.]+) ?\}\}/g)) {
-      if (templateFields.test(field)) continue
-      yield [
-        path,
-        `Swarm will reject ${name}: ${placeholder} is not a valid placeholder.`,
-        'Valid placeholders include .Service.Name, .Node.Hostname, .Node.ID, .Task.Name and .Task.Slot.',
-      ]
-    }
-  }
+function checkTemplate(text: string, [, owner, ...keys]: Path): Rejection[] {
+  const action = findInvalidAction(text)
+  if (action === undefined) return []
+  // Other text after the braces may be part of a password.
+  const shown = /^\{\{ ?\.[\w.]+ ?\}\}$/.test(action) ? action : `the {{ in ${keys.at(-1)}`
+  const hint = `Write {{ as {{"{{"}} to keep it. Valid placeholders include .Service.Name, .Node.Hostname, .Node.ID, .Task.Name and .Task.Slot.`
+  return [[[], `Swarm will reject ${owner}: ${shown} is not a valid placeholder.`, hint]]
 }
-
-const templateFields =
-  /^(?:Service(?:\.(?:ID|Name|Labels(?:\.\w+)?))?|Node(?:\.(?:ID|Hostname|Platform(?:\.(?:Architecture|OS))?))?|Task(?:\.(?:ID|Name|Slot))?)$/

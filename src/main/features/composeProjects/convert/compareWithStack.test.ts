@@ -164,6 +164,15 @@ it.each<[string, Partial<typeof unchanged>, string[]]>([
   ['a variable is missing', { planned: { Env: [] } }, ['error plan.projectDiffers']],
   ['the command differs', { planned: { Args: ['serve', ''] } }, ['error plan.projectDiffers']],
   ['the entrypoint differs', { planned: { Command: ['sh'] } }, ['error plan.projectDiffers']],
+  ['the entrypoint is cleared', { planned: { Command: [''] } }, ['error plan.projectDiffers']],
+  [
+    'braces are escaped, and the entrypoint stays empty',
+    {
+      inspected: { Config: { Image: 'web', Env: ['MODE={{ title }}'], Entrypoint: [] } },
+      planned: { Env: ['MODE={{"{{"}} title }}'], Command: [''] },
+    },
+    [],
+  ],
   ['both are as they run', { planned: { Command: ['init'], Args: ['serve'] } }, []],
   ['the container is healthy', { listed: { Status: 'Up 2 days (healthy)' } }, []],
   ['the container is unhealthy', { listed: unhealthy }, ['error plan.projectHealth']],

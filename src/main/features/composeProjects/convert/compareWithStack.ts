@@ -7,6 +7,7 @@ import { cleanPath, cleanSource, isHostPath } from '../../../../shared/storage/h
 import { getPath, textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { unescapeTemplate } from '../../../core/compose/swarmTemplates.ts'
 import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
@@ -135,7 +136,7 @@ function compareSettings(
   { name, spec }: Service,
 ) {
   const { Env, Command, Args } = spec.TaskTemplate?.ContainerSpec ?? {}
-  const planned = Env ?? []
+  const planned = (Env ?? []).map(unescapeTemplate)
   const variables = [
     ...planned.filter((each) => !env.includes(each)),
     ...ownEnv.filter((each) => !planned.includes(each)),
@@ -144,7 +145,7 @@ function compareSettings(
     words.length > 0 && !isDeepStrictEqual(words, running)
   const names = new Set([
     ...variables.flatMap((each) => /^[^=]+(?==)/.exec(each)?.[0] ?? []),
-    ...(differs(Command ?? [], entrypoint) ? ['its entrypoint'] : []),
+    ...(differs(Command ?? [], entrypoint.length > 0 ? entrypoint : ['']) ? ['its entrypoint'] : []),
     ...(differs(Args ?? [], command) ? ['its command'] : []),
   ])
   if (names.size === 0) return []

@@ -1,5 +1,6 @@
 // People keep old passwords in the comments of env files, so comments stay out of the swarm.
 import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
+import { LITERAL_HEADER } from '../../../core/compose/load/parseEnvStatement.ts'
 import { splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
 
 export type EnvStatement = ReturnType<typeof splitEnvFile>[number]
@@ -8,7 +9,7 @@ export type EnvStatement = ReturnType<typeof splitEnvFile>[number]
 export const findVariableName = ({ name, text, isComment }: EnvStatement): string | undefined =>
   isComment ? undefined : name || /^\s*(?:export\s+)?([^\s#]+)\s*$/.exec(text)?.[1]
 
-/** Only for `.env`. In an `env_file`, a `#` is part of the value. */
+/** Only for Compose's syntax. In Docker's, a `#` is part of the value. */
 export function withoutTrailingComment({ text, rawValue }: EnvStatement): string {
   const value = rawValue.trimStart()
   const length = /^(["'])(?:\\[^]|(?!\1)[^\\])*\1/.exec(value)?.[0].length ?? value.indexOf(' #')
@@ -21,7 +22,7 @@ export const withoutComments = (file: StackFile, isLiteral: boolean): StackFile 
   ...file,
   encoding: 'utf8',
   text: splitEnvFile(file, isLiteral)
-    .filter((each) => findVariableName(each) !== undefined || each.text.trim() === '')
+    .filter((each) => findVariableName(each) !== undefined || ['', LITERAL_HEADER].includes(each.text.trim()))
     .map((each) => (isLiteral ? each.text : withoutTrailingComment(each)))
     .join('\n'),
 })

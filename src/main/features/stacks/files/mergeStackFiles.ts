@@ -13,6 +13,8 @@ import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { findSecretValues } from '../revisions/maskVariables.ts'
 import { redactDotEnv } from '../revisions/stripSecretsFromFiles.ts'
+import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { isLiteralEnvFile } from '../../../core/compose/load/parseEnvStatement.ts'
 import { withoutComments } from './envComments.ts'
 import { maskConflictValue } from './maskConflictValue.ts'
 import type { ResolveConflict, Side } from './mergeEntries.ts'
@@ -146,7 +148,8 @@ function redactLike(base: StackFile, ours: StackSource, variables: StackSource['
   const committed = dotEnvOf({ ...ours, files: [base] })
   const isRedacted = (name: string): boolean =>
     name !== '' && names.has(name) && [undefined, committed.get(name)].includes(variables[name])
-  const strip = (file: StackFile) => withoutComments(file, posix.basename(file.path) !== '.env')
+  const isLiteral = isLiteralEnvFile(base, followsCompose(readProjectRecord(ours)))
+  const strip = (file: StackFile) => withoutComments(file, isLiteral && posix.basename(file.path) !== '.env')
   const isStripped = isSame(mine, mine && strip(mine))
   return redactDotEnv(isStripped ? strip(base) : base, committed, isRedacted)
 }

@@ -14,3 +14,7 @@ it('does not mask a plain-word password inside longer words or paths', () => {
     '/var/lib/postgresql/data postgres-data /etc/postgres',
   )
 })
+
+it('masks a secret whose braces are escaped for Swarm', () => {
+  expect(shown('hun{{ter2', 'db://hun{{"{{"}}ter2@db')).not.toMatch(/hun|ter2/)
+})

@@ -3,6 +3,7 @@
 import type { PlanField, PlanItem, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { escapeTemplate } from '../../../core/compose/swarmTemplates.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { MASKED_VALUE } from '../../services/index.ts'
 
@@ -75,7 +76,7 @@ const countNewMasks = (original: string | null, masked: string | null): number =
 export function maskText(values: readonly string[], text: string): string {
   return values.reduce(
     (masked, value) =>
-      escapedForms(value).reduce(
+      [...new Set([value, escapeTemplate(value)].flatMap(escapedForms))].reduce(
         (rest, each) => rest.replaceAll(toSearchPattern(each), () => MASKED_VALUE),
         masked,
       ),

@@ -3,6 +3,8 @@
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { isLiteralEnvFile } from '../../../core/compose/load/parseEnvStatement.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import { canonicalizeSpec, findDrift, serviceFields } from '../../services/index.ts'
 import type { AutoscaledServices } from '../plan/autoscaledReplicas.ts'
@@ -26,13 +28,14 @@ export async function recoverValues(
   autoscaled: AutoscaledServices,
   signal: AbortSignal,
 ): Promise<StackSource | null> {
+  const isCompose = followsCompose(readProjectRecord(source))
   for (const candidate of candidates) {
     const values = new Map([...dotEnvOf(candidate), ...Object.entries(candidate.env)])
     const files = source.files.map((file) => {
       const other = candidate.files.find(({ path }) => path === file.path)
       const withheld = new Set(new Map(Object.entries(document.withheld ?? {})).get(file.path))
       if (other === undefined || withheld.size === 0) return file
-      const statements = splitEnvFile(other, true).filter(
+      const statements = splitEnvFile(other, isLiteralEnvFile(other, isCompose)).filter(
         (each) => !each.isComment && withheld.has(each.name),
       )
       const byName = new Map(statements.map(({ name, text }) => [name, text]))

@@ -95,21 +95,21 @@ export function redactDotEnv(
   return { ...file, encoding: 'utf8', text: statements.join('\n') }
 }
 
+/** Cannot occur in an env file. */
+export const REFERENCE = '\0'
+
 /**
  * Splits an env file into statements. `prefix` is the text up to the end of the name. `name` is empty unless the
  * statement is an assignment, which may be commented out.
- * @param isLiteral true for an `env_file`. In `.env`, a quoted value can span several lines.
+ * `value` is the parsed value, with `REFERENCE` in place of each variable.
+ * @param isLiteral true for Docker's syntax. In Compose's, a quoted value can span several lines.
  */
 export function splitEnvFile(file: StackFile, isLiteral = false) {
   const content = textOf(file).replaceAll(/\r(?!\n)/g, '\n')
+  const parse = (text: string, offset = 0) => parseEnvStatement(text, offset, () => REFERENCE)
   const statements = isLiteral ? content.split('\n') : []
   for (let offset = isLiteral ? Infinity : 0; offset <= content.length;) {
-    const { end } = parseEnvStatement(
-      content,
-      offset,
-      () => '',
-      () => {},
-    )
+    const { end } = parse(content, offset)
     statements.push(content.slice(offset, end))
     offset = end + 1
   }
@@ -118,6 +118,9 @@ export function splitEnvFile(file: StackFile, isLiteral = false) {
     : /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s
   return statements.map((text) => {
     const [, prefix = '', name = '', rawValue = ''] = pattern.exec(text.trimEnd()) ?? []
-    return { text, prefix, name, rawValue, isComment: text.trimStart().startsWith('#') }
+    const value = isLiteral
+      ? text.slice(text.indexOf('=') + 1).replace(/\r$/, '')
+      : (parse(text).value ?? '').replaceAll('$$', '$')
+    return { text, prefix, name, rawValue, value, isComment: text.trimStart().startsWith('#') }
   })
 }

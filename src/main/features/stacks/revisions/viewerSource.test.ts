@@ -3,9 +3,9 @@ import { stackSource } from '../../../../shared/model/swarm/stack.ts'
 import { stub } from '../../../../testing/stub.ts'
 import { getVisibleFiles } from './viewerSource.ts'
 
-function read(web: object, files: Record<string, string>, role = 'viewer') {
+function read(web: object, files: Record<string, string>, role = 'viewer', rest = {}) {
   const compose = { services: { web: { image: 'nginx', ...web } }, configs: { page: { file: 'page' } } }
-  const all = { 'stack.yml': JSON.stringify(compose), page: '# Title\na=b', ...files }
+  const all = { 'stack.yml': JSON.stringify({ ...compose, ...rest }), page: '# Title\na=b', ...files }
   const source = stackSource.parse({
     files: Object.entries(all).map(([path, text]) => ({ path, text })),
     compose: ['stack.yml'],
@@ -55,4 +55,11 @@ it('hides all values if the files no longer load', () => {
 it('hides a share password in a value that continues without indentation', () => {
   const text = 'volumes:\n  media:\n    driver_opts:\n      o: "username=ada,\\\npassword=hunter2"\n'
   expect(read({}, { 'stack.yml': text })['stack.yml']).toContain('username=ada,password=?')
+})
+
+it('reads a project’s env_file as Compose does, so that no line of a hidden value remains', () => {
+  const text = 'A="b c" # was OLD\nB={{x}}\nKEY="OLD\nOLD_KEY\nOLD=="\nC=${A:-OLD}'
+  const web = { env_file: 'app', environment: { KEY: '1' } }
+  const record = { 'x-swarmdeck': { origin: 'files', translator: 2 } }
+  expect(read(web, { app: text }, 'viewer', record)['app']).toBe('A="b c"\nB={{x}}\nKEY=?\nC=?')
 })

@@ -9,6 +9,8 @@ import { extractPasswords, maskOptions } from '../../../../shared/storage/volume
 import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { bytesOf } from '../../../core/compose/load/decodeText.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { isLiteralEnvFile } from '../../../core/compose/load/parseEnvStatement.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
@@ -17,7 +19,7 @@ import { toStackRequests } from './compareRevisions.ts'
 import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
 import { findSecretValues } from './maskVariables.ts'
 import type { StoredRevision } from './revisionTable.ts'
-import { formatDotEnvValue, toViewerEnvFile } from './viewerEnvFile.ts'
+import { formatDotEnvValue, listAssignments, toViewerEnvFile } from './viewerEnvFile.ts'
 
 /** Valid in names and image tags, so that it causes no validation errors there. */
 export const HIDDEN_VALUE = 'hidden-from-viewers'
@@ -73,27 +75,28 @@ export function getVisibleFiles(
   const configs = Object.values(loaded?.configs ?? {}).flatMap(({ data }) =>
     data ? [Buffer.from(data)] : [],
   )
-  const environment = new Set(
-    loaded?.services.flatMap((each) =>
-      Object.entries(each.environment ?? {}).map((entry) => entry.join('=')),
-    ),
-  )
-  const showIfInService = (name: string, text: string) => (environment.has(`${name}=${text}`) ? text : null)
-  const showVariable = (name: string, text: string): string | null => {
-    const value = values.get(name)
-    if (value === undefined || isHidden(name, value)) return null
-    const isUsed = loaded?.read.variables.has(name) && (env[name] ?? value) === value
-    return showIfInService(name, text) ?? (isUsed ? formatDotEnvValue(value) : null)
-  }
+  const environment = listAssignments(loaded?.services ?? [])
+  const isCompose = followsCompose(readProjectRecord(source))
   return source.files.map((file) => {
     if (source.compose.map(cleanPath).includes(cleanPath(file.path)))
       return { ...file, text: hideSharePasswords(file.text) }
-    const isLiteral = file !== dotEnv
-    if (isLiteral && configs.some((data) => data.equals(bytesOf(file)))) return file
-    const show = isLiteral ? showIfInService : showVariable
+    if (file !== dotEnv && configs.some((data) => data.equals(bytesOf(file)))) return file
+    const isLiteral = isLiteralEnvFile(file, isCompose)
+    const showIfInService = (name: string, text: string, value: string): string | null => {
+      if (!environment.has(`${name}=${isLiteral ? text : value}`)) return null
+      return isLiteral ? text : formatDotEnvValue(value)
+    }
+    if (file !== dotEnv)
+      return toViewerEnvFile(file, { isLiteral, show: showIfInService, hide: () => `=${HIDDEN_VALUE}` })
+    const show: typeof showIfInService = (name, ...written) => {
+      const value = values.get(name)
+      if (value === undefined || isHidden(name, value)) return null
+      const isUsed = loaded?.read.variables.has(name) && (env[name] ?? value) === value
+      return showIfInService(name, ...written) ?? (isUsed ? formatDotEnvValue(value) : null)
+    }
     // In `.env`, a placeholder would count as an edit, and replace the saved variable.
-    const hide = (name: string) => (!isLiteral && Object.hasOwn(env, name) ? '' : `=${HIDDEN_VALUE}`)
-    return toViewerEnvFile(file, { isLiteral, show, hide })
+    const hide = (name: string) => (Object.hasOwn(env, name) ? '' : `=${HIDDEN_VALUE}`)
+    return toViewerEnvFile(file, { isLiteral: false, show, hide })
   })
 }
 

@@ -4,6 +4,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
+import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { isLiteralEnvFile } from '../../../core/compose/load/parseEnvStatement.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import { findVariableName, withoutTrailingComment, type EnvStatement } from '../files/envComments.ts'
 import { toStackRequests } from '../revisions/compareRevisions.ts'
@@ -23,12 +25,14 @@ export async function restorePrivateLines(
 ): Promise<RevisionDocument> {
   const { source } = document
   const { dotEnv } = new Files(source, null)
+  const isCompose = followsCompose(readProjectRecord(source))
   const withheld = new Set(Object.values(document.withheld ?? {}).flat())
   const restore = (isUnused: (name: string) => boolean) =>
     source.files.map((file) => {
       const local = earlier.find(({ path }) => path === file.path)
+      const isLiteral = file !== dotEnv && isLiteralEnvFile(file, isCompose)
       return local && shared.envFiles.some(({ path }) => path === file.path)
-        ? restoreFile(file, local, file !== dotEnv, (name) => !withheld.has(name) && isUnused(name))
+        ? restoreFile(file, local, isLiteral, (name) => !withheld.has(name) && isUnused(name))
         : file
     })
   const complete = restore(() => true)

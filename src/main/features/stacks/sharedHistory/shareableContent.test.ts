@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { stackSource, type StackSourceInput } from '../../../../shared/model/swarm/stack.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { LITERAL_HEADER } from '../../../core/compose/load/parseEnvStatement.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import { toShareableContent } from './shareableContent.ts'
 
@@ -94,3 +95,26 @@ test.each(['https://ada:hidden@git.test/a', 'https://hidden@git.test/a', 'ssh://
     )
   },
 )
+
+const PROJECT = 'x-swarmdeck: {origin: files, translator: 2}'
+
+test('shares a project’s env files as written, without their comments and unused values', async () => {
+  const lines = ['KEY="shown1\nshown2"', "FORMAT='{{ shown3 }}'", 'A=shown4', 'A=$A/${TOKEN}/shown5']
+  const { envFiles, withheld } = await share(
+    {
+      'compose.yml': `${PROJECT}\nservices: {web: {image: web, env_file: [a.env, raw.env], environment: {OLD: new}}}`,
+      'a.env': `${lines.join(' # hidden\n')}\nOLD="hidden1\nhidden2=="\n`,
+      'raw.env': `${LITERAL_HEADER}\n# hidden\nRAW="shown6 $x" # shown7\n`,
+    },
+    { env: { TOKEN: 'shown8{{' } },
+  )
+  expect(envFiles[0]?.text).toBe(`${lines.join('\n')}\nOLD\n`)
+  expect(withheld).toEqual({})
+})
+
+test('withholds a line of a project’s env file whose default may be an old password', async () => {
+  const compose = `${PROJECT}\nservices: {web: {image: web, env_file: a.env}}`
+  const files = { 'compose.yml': compose, 'a.env': 'PASSWORD=${PASSWORD:-hidden}\nLOG=${LOG:-info}' }
+  const { withheld } = await share(files, { env: { PASSWORD: 'shown1', LOG: 'shown2' } })
+  expect(withheld).toEqual({ 'a.env': ['PASSWORD'] })
+})

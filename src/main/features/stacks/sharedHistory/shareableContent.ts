@@ -4,18 +4,21 @@ import type { StackFile, StackSource } from '../../../../shared/model/swarm/stac
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { bytesOf } from '../../../core/compose/load/decodeText.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { isLiteralEnvFile } from '../../../core/compose/load/parseEnvStatement.ts'
+import { escapeTemplate } from '../../../core/compose/swarmTemplates.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import { toShareableAddress } from '../../../core/git/gitAddress.ts'
-import { withoutComments, withoutTrailingComment } from '../files/envComments.ts'
+import { withoutComments, withoutTrailingComment, type EnvStatement } from '../files/envComments.ts'
 import { toStackRequests } from '../revisions/compareRevisions.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
-import { splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
+import { REFERENCE, splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
+import { listAssignments } from '../revisions/viewerEnvFile.ts'
 import { SETTING_PATTERN } from '../revisions/viewerSource.ts'
 import type { RecordContent, SharedValues } from './recordFormat.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { followsCompose, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 
 type ValueTest = (name: string, value: string) => boolean
 
@@ -34,7 +37,8 @@ export async function toShareableContent(
   const { services, networks } = toStackRequests(file, revision.stack)
   const paths = [...source.files.map(({ path }) => path), ...source.kept]
   const visibleText = JSON.stringify([services.map(({ spec }) => spec), networks, paths])
-  const isShown = (text: string): boolean => visibleText.includes(JSON.stringify(text).slice(1, -1))
+  const isShown = (text: string): boolean =>
+    [text, escapeTemplate(text)].some((each) => visibleText.includes(JSON.stringify(each).slice(1, -1)))
   // Docker splits commands, ports and mounts into several fields, and paths are resolved.
   const isVisible: ValueTest = (name, value) =>
     isShown(value) ||
@@ -75,31 +79,43 @@ function selectValues(
 ): SharedValues {
   const { dotEnv } = new Files(source, null)
   const dotEnvValues = dotEnvOf(source)
-  const environment = new Set(
-    services.flatMap((each) => Object.entries(each.environment ?? {}).map((entry) => entry.join('='))),
+  const record = readProjectRecord(source)
+  const environment = listAssignments(services)
+  const isLiteral = (file: StackFile): boolean =>
+    read.byOthers.has(cleanPath(file.path)) && isLiteralEnvFile(file, followsCompose(record))
+  const referenced = new Set(
+    originals
+      .filter((each) => each === dotEnv || !isLiteral(each))
+      .flatMap((each) =>
+        [...withoutComments(each, false).text.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name),
+      ),
   )
-  const referencedInDotEnv = new Set(
-    [...(dotEnv ? withoutComments(dotEnv, false).text : '').matchAll(/\$\{?(\w+)/g)].map(([, name]) => name),
-  )
-  const isUsed = (name: string): boolean => read.variables.has(name) || referencedInDotEnv.has(name)
+  const isUsed = (name: string): boolean => read.variables.has(name) || referenced.has(name)
   const withheld = new Map(Object.entries(document.withheld ?? {}).map(([path, names]) => [path, [...names]]))
   const envFiles = originals.map((original): StackFile => {
     const { path } = original
     const isEnvFile = read.byOthers.has(cleanPath(path))
-    const statements = splitEnvFile(withoutComments(original, isEnvFile), isEnvFile)
+    const statements = splitEnvFile(withoutComments(original, isLiteral(original)), isLiteral(original))
     const effective = new Map(statements.map((each) => [each.name, each]))
     const lines = statements.map((statement) => {
-      const { name, prefix, rawValue, text } = statement
+      const { name, prefix, text } = statement
       if (name === '') return text
-      if (effective.get(name) !== statement) return prefix
-      if (isEnvFile && environment.has(text.trimStart().replace(/\r$/, ''))) {
-        if (isShared(name, rawValue)) return text
+      const isEffective = effective.get(name) === statement
+      const isInService =
+        !isLiteral(original) && usesVariables(statement)
+          ? services.some((each) => each.environment?.[name] !== undefined)
+          : environment.has(`${name}=${statement.value}`)
+      const isReferenced = !isLiteral(original) && referenced.has(name)
+      if (isEnvFile && ((isEffective && isInService) || isReferenced)) {
+        if (listTexts(statement).every((each) => isShared(name, each))) return text
         if (!withheld.has(path)) withheld.set(path, [])
         withheld.get(path)?.push(name)
         return prefix
       }
       const value =
-        original === dotEnv && !Object.hasOwn(source.env, name) ? dotEnvValues.get(name) : undefined
+        isEffective && original === dotEnv && !Object.hasOwn(source.env, name)
+          ? dotEnvValues.get(name)
+          : undefined
       return value !== undefined && isUsed(name) && isShared(name, value)
         ? withoutTrailingComment(statement)
         : prefix
@@ -116,7 +132,7 @@ function selectValues(
   )
   // If a variable is not listed, an update of a template would generate a new password for it, and a project's next
   // build would lack the argument.
-  const listsAll = source.template !== undefined || readProjectRecord(source) !== null
+  const listsAll = source.template !== undefined || record !== null
   const given = document.variables.filter((name) => listsAll || isUsed(name))
   return {
     env: { ...shareable(removed), ...env },
@@ -124,6 +140,15 @@ function selectValues(
     variables: [...new Set([...given, ...removed.map(([name]) => name)])],
     withheld: Object.fromEntries(withheld),
   }
+}
+
+const usesVariables = ({ text, value }: EnvStatement): boolean =>
+  value.includes(REFERENCE) || /\$\{\w+:?\+/.test(text)
+
+/** The texts that a statement reveals: its value around the variables, and a default that may be an old password. */
+function listTexts({ name, text, value }: EnvStatement): string[] {
+  const defaults = [...text.matchAll(/\$\{\w+:?[-+?]([^$}]*)/g)].map(([, each = '']) => each)
+  return [...value.split(REFERENCE), ...(mayBeSecret(name, text) ? defaults : [])]
 }
 
 function withoutValues(document: RevisionDocument, files: StackFile[]): RevisionDocument {

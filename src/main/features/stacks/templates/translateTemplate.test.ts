@@ -50,3 +50,7 @@ it('keeps a secret external in an update', () => {
   expect(secretOf('secrets: { token: { external: true } }')).toMatchObject({ external: true })
   expect(secretOf('')).toMatchObject({ file: './secrets/token' })
 })
+
+it('keeps a worker running', () => {
+  expect(translate('image: worker').app).not.toHaveProperty('deploy.restart_policy')
+})

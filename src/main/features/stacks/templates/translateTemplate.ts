@@ -8,7 +8,7 @@ import type { RenderedTemplate } from './template.ts'
 
 interface TranslateOptions {
   readonly stack: string
-  /** A built-in template is written for Swarm, so it needs no record, and its services are meant to restart. */
+  /** A built-in template is written for Swarm, so it needs no record. */
   readonly isBuiltIn: boolean
   /** The file that the template last generated, if this is an update. */
   readonly previousCompose?: string | undefined
@@ -26,12 +26,11 @@ export function translateTemplate(
     // A site gets its port or route only after the translation.
     const isSite = sites.some((site) => site.service === service)
     const before = getPath(previous, ...id.split('.', 2))
-    const lacked = (setting: string) =>
-      before !== undefined && getPath(before, 'deploy', setting) === undefined
+    const hadVirtualIp = before !== undefined && getPath(before, 'deploy', 'endpoint_mode') === undefined
     // Running clients may have cached a virtual IP.
-    if (id.endsWith('.endpoint_mode') && (isSite || lacked('endpoint_mode'))) choices[id] = { on: false }
-    if (id.endsWith('.restart_policy') && (isSite || isBuiltIn || lacked('restart_policy')))
-      choices[id] = { way: 'keep' }
+    if (id.endsWith('.endpoint_mode') && (isSite || hadVirtualIp)) choices[id] = { on: false }
+    // The form cannot warn that a worker would stay stopped after a reboot.
+    if (id.endsWith('.restart_policy')) choices[id] = { way: 'keep' }
     if (key === 'environment' && getPath(before, 'external')) choices[id] = { way: 'external' }
     // The plan warns about the loss. Without its shared network, a service could bypass a VPN.
     if (way === 'refuse' && key !== 'network_mode') choices[id] = { way: 'accept' }

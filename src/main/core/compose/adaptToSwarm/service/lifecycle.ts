@@ -10,7 +10,6 @@ import {
   ensureMap,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 import { keepRunningSettings } from './runningSettings.ts'
 import { readDependencies } from './startOrder.ts'
 
@@ -73,55 +72,6 @@ function adaptRestartCondition(context: RuleContext): void {
     at: valueOf(policy, 'condition'),
   })
   if (on) setKey(policy, 'condition', plainScalar(condition))
-}
-
-/**
- * Proposes a restart policy for a service that has none. Without a policy, Compose leaves an exited container
- * stopped, but Swarm restarts it.
- */
-export function proposeRestartPolicy(context: RuleContext): void {
-  const { node, service, stack } = context
-  if (hasPolicy(context)) return
-  const isOneOff = stack.runOnce.has(service ?? '')
-  const mayBeSetup =
-    !hasKey(node, 'ports') &&
-    !hasKey(node, 'healthcheck') &&
-    (hasKey(node, 'command') || hasKey(node, 'entrypoint'))
-  const hasFinished =
-    containersOf(context).some((each) => each.hasFinished) ||
-    convertedDefinitionsOf(context).some(
-      (each) => textIn(mapIn(each, 'deploy', 'restart_policy'), 'condition') === 'on-failure',
-    )
-  const { way } = context.propose({
-    key: 'deploy',
-    idSuffix: 'deploy.restart_policy',
-    // A command without a port or a health check may be a setup task, which would repeat its work.
-    effect: mayBeSetup && !isOneOff ? 'asked' : 'changed',
-    title: (choice) =>
-      choice.way === 'once'
-        ? 'The restart policy becomes “on-failure”, so the service is not restarted after it succeeds'
-        : 'The service is restarted whenever it exits',
-    reason: isOneOff
-      ? 'Other services wait for this service to complete. By default, Swarm would restart it indefinitely.'
-      : 'The service has no “restart” setting. If the service exits, Compose leaves it stopped, but Swarm restarts it by default.',
-    switchable: false,
-    ways: [
-      { id: 'keep', label: 'Keep it running' },
-      { id: 'once', label: 'Run it once (for setup tasks)' },
-    ],
-    way: isOneOff || hasFinished ? 'once' : 'keep',
-    noOpOption: 'keep',
-    // Use the last key's position, so that this proposal is listed after the service's other changes.
-    at: node.items.findLast(({ key }) => stack.locate(key) !== null)?.key,
-  })
-  if (way === 'once')
-    setKey(ensureMap(node, 'deploy', 'restart_policy'), 'condition', plainScalar('on-failure'))
-}
-
-function hasPolicy({ node }: RuleContext): boolean {
-  const deploy = mapIn(node, 'deploy')
-  const isJob = textIn(deploy, 'mode')?.endsWith('-job') === true
-  return isJob || hasKey(node, 'restart') || hasKey(deploy, 'restart_policy')
 }
 
 /** The number in `on-failure:5` is the maximum number of attempts. */

@@ -27,7 +27,7 @@ import { isConvertedPort } from './convertedPorts.ts'
 
 /** The relay's configuration must fit in an environment variable. */
 const MAX_RELAYED_RANGE = 100
-const BROKER_IMAGES =
+export const BROKER_IMAGES =
   /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 
 export const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }

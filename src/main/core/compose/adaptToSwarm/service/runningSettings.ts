@@ -11,6 +11,9 @@ import {
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { Problems } from '../../load/problems.ts'
+import { readServiceEnvFile } from '../../load/serviceEnvironment.ts'
+import { SourceText } from '../../load/yamlTree.ts'
 import { readReferencedFile } from '../referencedFiles.ts'
 import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
@@ -26,17 +29,21 @@ export function keepRunningSettings(context: RuleContext): void {
 
 function keepVariables(context: RuleContext): void {
   const [container] = containersOf(context)
-  const fileLines = textsOf(valueOf(context.node, 'env_file')).flatMap(
-    (path) => readReferencedFile(context, expandVariables(context, path))?.split(/\r?\n\s*/) ?? [],
+  const { lookup } = context.stack
+  const inline = toAssignments(plainOf(valueOf(context.node, 'environment'))).map(
+    ([name, value]) => [expandVariables(context, name), value && expandVariables(context, value)] as const,
   )
-  const written = new Map(toAssignments(fileLines))
-  for (const [name, value] of toAssignments(plainOf(valueOf(context.node, 'environment'))))
-    written.set(expandVariables(context, name), value && expandVariables(context, value))
+  const fromFiles = new Map<string, string>()
+  const reader = { lookup, onPassThrough: () => {}, problems: new Problems(), followsCompose: true }
+  for (const path of textsOf(valueOf(context.node, 'env_file'))) {
+    const text = readReferencedFile(context, expandVariables(context, path)) ?? ''
+    readServiceEnvFile(reader, new SourceText(path, text), Object.fromEntries(inline), fromFiles)
+  }
+  const written = new Map([...fromFiles, ...inline])
   const own = new Map(toAssignments(container?.ownEnv))
   const changed = toAssignments(container?.env).filter(
     ([name, value]) =>
-      value !== null &&
-      (written.has(name) ? (written.get(name) ?? context.stack.lookup(name)) !== value : own.has(name)),
+      value !== null && (written.has(name) ? (written.get(name) ?? lookup(name)) !== value : own.has(name)),
   )
   if (changed.length === 0) return
   context.propose({

@@ -1,5 +1,9 @@
 // Adapts the remaining service settings: environment, file modes, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
+import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { Problems } from '../../load/problems.ts'
+import { readAssignments } from '../../load/variables.ts'
+import { SourceText } from '../../load/yamlTree.ts'
 import { readReferencedFile } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
@@ -15,42 +19,24 @@ import {
   ensureMap,
   mapIn,
   mapping,
+  plainOf,
   seqIn,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { setAssignment, toAssignments } from './assignments.ts'
 import { adaptBuild } from './build.ts'
 import { adaptEnvFile } from './envFile.ts'
 import { addConstraint } from './placement.ts'
+import { adaptValues } from './values.ts'
 
 export function adaptSettings(context: RuleContext): void {
   adaptBuild(context)
   adaptEnvFile(context)
-  quoteBooleans(context, 'environment')
-  quoteBooleans(context, 'labels')
+  adaptValues(context)
   adaptFileModes(context)
   adaptLabels(context)
   adaptLegacyLogging(context)
   adaptPlatform(context)
-}
-
-/** YAML parses `DEBUG: true` as a boolean, but stack files require a string. */
-function quoteBooleans(context: RuleContext, key: 'environment' | 'labels'): void {
-  const values = mapIn(context.node, key)
-  if (values === null) return
-  const booleans = values.items.filter(
-    ({ value }) =>
-      isScalar(value) && value.type === 'PLAIN' && /^(true|false|yes|no|on|off)$/i.test(textOf(value) ?? ''),
-  )
-  if (booleans.length === 0) return
-  context.propose({
-    key,
-    idSuffix: `${key}.booleans`,
-    effect: 'changed',
-    title: `Booleans in ${key} are converted to strings: ${[...new Set(booleans.map(({ value }) => textOf(value) ?? ''))].join(', ')}`,
-    reason: 'Stack files accept only strings and numbers here.',
-    switchable: false,
-  })
-  for (const pair of booleans) pair.value = quoted(textOf(pair.value) ?? '')
 }
 
 /** Stack files reject a quoted mode such as `mode: "0440"`. */
@@ -150,7 +136,8 @@ function inlineLabelFile(context: RuleContext): void {
     switchable: false,
   })
   dropKey(node, 'label_file')
-  const labelLines = paths.flatMap((path) => {
+  const [labels, problems] = [new Map<string, string>(), new Problems()]
+  for (const path of paths) {
     const text = readReferencedFile(context, path)
     if (text === null) {
       stack.problems.push({
@@ -161,20 +148,12 @@ function inlineLabelFile(context: RuleContext): void {
         path: context.path,
         place: context.stack.locate(node),
       })
-      return []
-    }
-    return text.split(/\r?\n/).filter((line) => line.includes('=') && !line.trim().startsWith('#'))
-  })
-  if (labelLines.length === 0) return
-  const labels = valueOf(node, 'labels')
-  if (isSeq(labels)) labels.items.push(...labelLines.map((line) => quoted(line)))
-  else {
-    const targetLabels = ensureMap(node, 'labels')
-    for (const line of labelLines) {
-      const [key = '', value = ''] = line.split(/=(.*)/s)
-      if (!hasKey(targetLabels, key.trim())) setKey(targetLabels, key.trim(), quoted(value))
-    }
+    } else readAssignments(new SourceText(path, text), () => undefined, problems, labels)
   }
+  stack.problems.push(...problems.all)
+  const own = new Map(toAssignments(plainOf(valueOf(node, 'labels'))))
+  for (const [name, value] of labels)
+    if (!own.has(name)) setAssignment(node, 'labels', name, escapeDollars(value))
 }
 
 /** In Swarm, Traefik and similar tools read service labels instead of container labels. */

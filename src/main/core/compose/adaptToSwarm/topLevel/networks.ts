@@ -2,6 +2,7 @@
 import { isMap, type YAMLMap } from 'yaml'
 import { networkKeySupport } from '../keySupport.ts'
 import { dropUnsupportedKeys } from '../service/unsupportedKeys.ts'
+import { quoteBooleans } from '../service/values.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
@@ -16,6 +17,7 @@ import {
 
 export function adaptNetwork(context: RuleContext, name: string): void {
   const { node } = context
+  quoteBooleans(context, 'labels')
   const driver = expandVariables(context, textIn(node, 'driver') ?? '')
   if (driver === 'bridge' || driver === 'default') {
     const { on } = context.propose({

@@ -1,11 +1,25 @@
 // Converts secrets and configs that are defined with `content` or `environment`. Stack files support only
 // `file` and `external` for them.
+import { posix } from 'node:path'
+import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { toProjectPath } from '../referencedFiles.ts'
-import { nameFromPath } from '../generatedNames.ts'
-import type { RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, setKey, textIn, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
+import { nameFromPath, uniqueName } from '../generatedNames.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
+import {
+  dropKey,
+  ensureMap,
+  hasKey,
+  list,
+  mapping,
+  quoted,
+  seqIn,
+  textOf,
+  setKey,
+  textIn,
+  plainScalar,
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   if (hasKey(context.node, 'content')) adaptInlineContent(context, kind, name)
@@ -14,12 +28,12 @@ export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs
 
 function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   const { node } = context
-  const { text, filled, unresolved } = interpolateContent(context, textIn(node, 'content') ?? '')
-  const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
+  const { text, filled, unresolved, hasSecret } = interpolateContent(context, textIn(node, 'content') ?? '')
+  const path = uniquePath(context, `${hasSecret ? 'secrets' : kind}/${nameFromPath(name)}`)
   context.propose({
     key: 'content',
     effect: 'changed',
-    title: `The inline content moves to the file ${path}`,
+    title: `The inline content moves to the ${hasSecret ? 'secret ' : ''}file ${path}`,
     reason: 'Swarm stacks do not support inline config content.',
     hint: [
       ...(filled.size === 0
@@ -30,7 +44,7 @@ function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', n
       ...(unresolved.size === 0
         ? []
         : [
-            `These variables were not substituted: ${[...unresolved].join(', ')}. Either they are not set, or they are stack variables that may contain secrets. Enter their values in the file manually.`,
+            `These variables were not substituted: ${[...unresolved].join(', ')}. Either they are not set, or their saved values are hidden. Enter their values in the file manually.`,
           ]),
     ].join(' '),
     report: () => (unresolved.size > 0 ? ['warning', 'variableUnset'] : undefined),
@@ -39,6 +53,30 @@ function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', n
   addFile(context, path, text)
   dropKey(node, 'content')
   setKey(node, 'file', plainScalar(`./${path}`))
+  if (hasSecret && kind === 'configs') moveToSecrets(context, name)
+}
+
+/** Viewers and the history can read a config. A secret can be mounted at the same path. */
+function moveToSecrets({ stack, node }: RuleContext, name: string): void {
+  const key = uniqueName(stack.root, 'secrets', name)
+  dropKey(ensureMap(stack.root, 'configs'), name)
+  setKey(ensureMap(stack.root, 'secrets'), key, node)
+  for (const service of stack.services.values()) {
+    const [configs, secrets] = [seqIn(service.node, 'configs'), seqIn(service.node, 'secrets') ?? list([])]
+    for (const item of configs?.items ?? []) {
+      const use = isMap(item) ? item : mapping({ source: plainScalar(textOf(item) ?? '') })
+      if (configs === null || textIn(use, 'source') !== name) continue
+      setKey(use, 'source', plainScalar(key))
+      setKey(
+        use,
+        'target',
+        quoted(posix.resolve('/', expandVariables(service, textIn(use, 'target') ?? name))),
+      )
+      configs.items = configs.items.filter((each) => each !== item)
+      secrets.items.push(use)
+      setKey(service.node, 'secrets', secrets)
+    }
+  }
 }
 
 /** Matches `$$`, `$A` and `${A…}`, including one nested variable. */
@@ -46,13 +84,10 @@ const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
  * Interpolates the variables in a config's content as Compose would. This must happen now, because config
- * files are not interpolated at deploy time. A variable is left as written if it is unset, or if it is a
- * stack variable that may hold a secret. Such variables are listed in `unresolved`.
+ * files are not interpolated at deploy time. A variable is left as written if it is unset or hidden,
+ * and is then listed in `unresolved`. `hasSecret` is about variables that are not in the project's files.
  */
-function interpolateContent(
-  { stack }: RuleContext,
-  content: string,
-): { readonly text: string; readonly filled: ReadonlySet<string>; readonly unresolved: ReadonlySet<string> } {
+function interpolateContent({ stack }: RuleContext, content: string) {
   const dotEnvValues = dotEnvOf(stack.source)
   const filled = new Set<string>()
   const unresolved = new Set<string>()
@@ -60,11 +95,8 @@ function interpolateContent(
     const { text: value, uses, issues } = stack.substitute(raw, stack.lookup)
     const isUnresolved = uses.some(({ name, fallback }) => {
       const variableValue = stack.lookup(name)
-      return variableValue === undefined
-        ? fallback === null
-        : // If a variable's value is hidden, the main process passes `${NAME}` in place of the value.
-          variableValue === `\${${name}}` ||
-            (dotEnvValues.get(name) !== variableValue && mayBeSecret(name, variableValue))
+      // If a variable's value is hidden, the main process passes `${NAME}` in place of the value.
+      return variableValue === undefined ? fallback === null : variableValue === `\${${name}}`
     })
     if (isUnresolved || issues.some(({ kind }) => kind !== 'foreign')) {
       unresolved.add(raw)
@@ -73,7 +105,11 @@ function interpolateContent(
     for (const { name } of uses) filled.add(name)
     return value
   })
-  return { text, filled, unresolved }
+  const hasSecret = [...filled].some((name) => {
+    const value = stack.lookup(name)
+    return value !== dotEnvValues.get(name) && mayBeSecret(name, value)
+  })
+  return { text, filled, unresolved, hasSecret }
 }
 
 function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {

@@ -1,6 +1,7 @@
 // Adapts named volumes. In a swarm, each node has its own copy of a local volume.
 import { pathOnNodes } from '../generatedNames.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
+import { quoteBooleans } from '../service/values.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import {
   dropKey,
@@ -19,6 +20,7 @@ import { resolveInFolder } from '../../load/paths.ts'
  */
 export function adaptVolume(context: RuleContext, name: string): void {
   const { node, stack } = context
+  quoteBooleans(context, 'labels')
   const folder = boundFolder(context)
   const { conversion } = stack
   if (folder === null && conversion !== undefined) return

@@ -1,0 +1,71 @@
+// Rewrites values that Compose accepts, but that a stack file rejects or ignores.
+import { isScalar, isSeq } from 'yaml'
+import {
+  dropKey,
+  hasKey,
+  keyOf,
+  list,
+  mapIn,
+  plainOf,
+  quoted,
+  setKey,
+  textOf,
+  textsOf,
+  valueOf,
+} from '../../../../../shared/yaml/yamlNodes.ts'
+import { expandVariables, type RuleContext } from '../ruleContext.ts'
+
+export function adaptValues(context: RuleContext): void {
+  const { node } = context
+  for (const path of ['environment', 'labels', 'deploy.labels']) quoteBooleans(context, path)
+  for (const key of ['command', 'entrypoint'])
+    if (isPlain(valueOf(node, key), /^(|~|null|Null|NULL)$/) || plainOf(valueOf(node, key)) === null)
+      dropKey(node, key)
+  clearEntrypoint(context)
+  const hosts = mapIn(node, 'extra_hosts')?.items ?? []
+  if (!hosts.some(({ value }) => isSeq(value))) return
+  const entries = hosts.flatMap(({ key, value }) =>
+    textsOf(value).map((each) => quoted(`${keyOf(key)}:${each}`)),
+  )
+  setKey(node, 'extra_hosts', list(entries))
+}
+
+const isPlain = (value: unknown, pattern: RegExp): boolean =>
+  isScalar(value) && value.type === 'PLAIN' && pattern.test(textOf(value) ?? '')
+
+/** YAML parses `DEBUG: true` as a boolean, but stack files require a string. */
+export function quoteBooleans(context: RuleContext, path: string): void {
+  const pairs = mapIn(context.node, ...path.split('.'))?.items ?? []
+  const booleans = pairs.filter(({ value }) => isPlain(value, /^(true|false|yes|no|on|off)$/i))
+  if (booleans.length === 0) return
+  context.propose({
+    key: path.split('.')[0] ?? path,
+    idSuffix: `${path}.booleans`,
+    effect: 'changed',
+    title: `Booleans in ${path} are converted to strings: ${[...new Set(booleans.map(({ value }) => textOf(value) ?? ''))].join(', ')}`,
+    reason: 'Stack files accept only strings and numbers here.',
+    switchable: false,
+  })
+  for (const pair of booleans) pair.value = quoted(textOf(pair.value) ?? '')
+}
+
+/** Swarm takes an empty entrypoint for none. `[""]` clears the image's entrypoint, but also its command. */
+function clearEntrypoint(context: RuleContext): void {
+  const isEmpty = (key: string): boolean => {
+    const value = valueOf(context.node, key)
+    return isSeq(value)
+      ? value.items.length === 0
+      : expandVariables(context, textOf(value) ?? '').trim() === ''
+  }
+  if (!hasKey(context.node, 'entrypoint') || !isEmpty('entrypoint')) return
+  const hasCommand = !isEmpty('command')
+  context.propose({
+    key: 'entrypoint',
+    effect: hasCommand ? 'changed' : 'refused',
+    title: hasCommand ? 'The empty entrypoint becomes [""]' : 'The image’s entrypoint still runs',
+    reason: 'Swarm ignores an empty entrypoint.',
+    hint: hasCommand ? '' : 'To skip it, also set “command”.',
+    switchable: false,
+  })
+  if (hasCommand) setKey(context.node, 'entrypoint', list([quoted('')]))
+}
