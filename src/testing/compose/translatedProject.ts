@@ -25,8 +25,6 @@ export const translateFiles = (
     stack: 'shop',
     choices: { ...(deployed && readProjectRecord(deployed)?.choices), ...choices },
     env,
-    shares: [],
-    isLocal: false,
     deployed,
   })
 

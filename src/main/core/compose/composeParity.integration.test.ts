@@ -52,7 +52,9 @@ describe('Docker Compose', needs('micromamba or COMPOSE_PATH', hasCompose && isP
     'agrees about %s',
     async (path, { skip }) => {
       const file = resolve(PROJECTS ?? '', path)
-      const differences = await compare(commandIn(dirname(file), { args: ['-f', file] }))
+      const differences = await compare(
+        commandIn(resolve(PROJECTS ?? ''), dirname(file), { args: ['-f', file] }),
+      )
       if (differences === null) skip('Compose rejects it')
       expect(differences).toEqual([])
     },

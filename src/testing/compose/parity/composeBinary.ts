@@ -16,9 +16,12 @@ export const obtainCompose = async (): Promise<string> =>
   )
 
 /** Returns the output of `config`, which needs no daemon. Throws if Compose rejects the project. */
-export async function readComposeModel(binary: string, { folder, args, env }: Command): Promise<unknown> {
+export async function readComposeModel(
+  binary: string,
+  { root, folder, args, env }: Command,
+): Promise<unknown> {
   const { code, stdout, stderr } = await runCli(binary, [...args, 'config', '--format', 'json'], folder, env)
   if (code !== 0) throw new Error(`Compose rejects the project: ${stderr}`)
   // Compose escapes each dollar sign, so that its output is a valid Compose file.
-  return JSON.parse(stdout.replaceAll('$$', '$').replaceAll(folder, FOLDER_PLACEHOLDER))
+  return JSON.parse(stdout.replaceAll('$$', '$').replaceAll(root, FOLDER_PLACEHOLDER))
 }

@@ -1,6 +1,5 @@
 // The differences from Compose that the translation makes on purpose. Keep each entry narrow, because it also
 // hides every bug that it matches.
-import { posix } from 'node:path'
 import { readProjectRecord, UNBUILT_IMAGE } from '../../../shared/compose/projectRecord.ts'
 import { RUN_ONCE_LABEL } from '../../../shared/model/swarm/service.ts'
 import { FOLDER_PLACEHOLDER, type LoadedProject } from './projectFolder.ts'
@@ -36,7 +35,7 @@ const added =
     value.test(ours) &&
     isListed(comparison, `${owner}.${id}`)
 
-const isProjectPath = (path = ''): boolean => path.startsWith(posix.dirname(FOLDER_PLACEHOLDER))
+const isProjectPath = (path = ''): boolean => path.startsWith(FOLDER_PLACEHOLDER) || /^[A-Z]:\\/.test(path)
 
 /** The service's mounts of project files that became a volume, a path on the node or configs, or were left out. */
 function listProjectMounts(owner: string, { project, compose, ours }: Comparison): string[] {
@@ -56,7 +55,7 @@ function listProjectMounts(owner: string, { project, compose, ours }: Comparison
     })
     const isRecorded =
       recorded !== undefined &&
-      source.endsWith(posix.join('/', recorded.replace(/^(\.\.?\/?)+/, '')).replace(/\/$/, ''))
+      source.replaceAll('\\', '/').endsWith(recorded.replaceAll('\\', '/').replace(/^(\.\.?(\/|$))+/, ''))
     return isCopied || isRecorded || record?.leftOut[service]?.includes(target) ? [target] : []
   })
 }

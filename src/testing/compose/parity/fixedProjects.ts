@@ -98,6 +98,19 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
   'a file has several documents': {
     files: { 'compose.yaml': `${app('user: a, dns: [192.0.2.1]')}---\n${web('user: b, dns: [192.0.2.2]')}` },
   },
+  'a service uses the image that another one builds': {
+    files: { 'compose.yaml': app('build: .', '  worker: {image: app:1}'), Dockerfile: 'FROM scratch\n' },
+  },
+  'a later file repeats a label file': pair(
+    app('label_file: [a.labels, b.labels]'),
+    web('label_file: a.labels'),
+    { 'a.labels': 'tier=a\n', 'b.labels': 'tier=b\n' },
+  ),
+  'a service takes another one’s volumes': {
+    files: {
+      'compose.yaml': app('volumes_from: [api]', `  api: {image: api:1, volumes: ["one:/data"]}\n${VOLUMES}`),
+    },
+  },
   'a later file is empty': pair(app('user: a'), '{}\n'),
   '!reset names one entry of a list': pair(
     app('environment: [A=1, B=2]'),

@@ -8,8 +8,8 @@ import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { translateProject } from '../../../main/features/stacks/files/translateProject.ts'
 import { OVERRIDE_CHOICE } from '../../../shared/compose/projectRecord.ts'
 
-/** Replaces the temporary folder in Compose's output. */
-export const FOLDER_PLACEHOLDER = '/project/shop'
+/** Replaces a command's `root` in all paths. */
+export const FOLDER_PLACEHOLDER = '/project'
 const HOME = '/home/ada'
 
 export interface ProjectFiles {
@@ -21,12 +21,19 @@ export interface ProjectFiles {
 }
 
 export interface Command {
+  /** Contains all of the project's files. */
+  readonly root: string
   readonly folder: string
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
 }
 
-export const commandIn = (folder: string, { args = [], env }: Omit<ProjectFiles, 'files'>): Command => ({
+export const commandIn = (
+  root: string,
+  folder: string,
+  { args = [], env }: Omit<ProjectFiles, 'files'>,
+): Command => ({
+  root,
   folder,
   args,
   env: { HOME, PWD: folder, ...env },
@@ -43,7 +50,7 @@ export async function withProjectFolder<T>(
       await mkdir(dirname(join(folder, path)), { recursive: true })
       await writeFile(join(folder, path), text)
     }
-    return await work(commandIn(folder, project))
+    return await work(commandIn(parent, folder, project))
   } finally {
     await rm(parent, { recursive: true })
   }
@@ -51,7 +58,7 @@ export async function withProjectFolder<T>(
 
 export type LoadedProject = Awaited<ReturnType<typeof loadProject>>
 
-export async function loadProject({ folder, args, env }: Command) {
+export async function loadProject({ root, folder, args, env }: Command) {
   const options = parseOptions('up', args)
   if (options === null) throw new Error('The options ask for help.')
   const { stack, source, choices } = await readProject(options, {
@@ -68,9 +75,7 @@ export async function loadProject({ folder, args, env }: Command) {
     stack,
     choices: { ...choices, [OVERRIDE_CHOICE]: { way: 'in' } },
     env: source.env,
-    shares: [],
-    isLocal: false,
   })
   const { file, problems } = loadStack(translated.source)
-  return { ...translated, stack, folder, file, problems: [...translated.problems, ...problems] }
+  return { ...translated, stack, root, file, problems: [...translated.problems, ...problems] }
 }

@@ -294,15 +294,15 @@ export function generateProject(seed: number): ProjectFiles {
   const chance = (share: number): boolean => random.next() < share
   const serviceKeys = some(random, Object.entries(SERVICE), 8)
   const webKeys = [...serviceKeys, ...some(random, Object.entries(DEPENDENT), 1)]
-  const otherKeys = serviceKeys.filter(([key]) => key !== 'ports')
+  const otherKeys = serviceKeys.filter(([key]) => key !== 'ports' && key !== 'image')
   const settings = (keys: typeof serviceKeys, hasTags: boolean, share = 0.7) =>
     generateEntries(
       random,
       keys.filter(() => chance(share)),
       hasTags,
     )
-  const withImage = (lines: readonly string[]) =>
-    lines.some((line) => line.startsWith('image:')) ? lines : ['image: app:1', ...lines]
+  const withImage = (image: string, lines: readonly string[]) =>
+    lines.some((line) => line.startsWith('image:')) ? lines : [`image: ${image}`, ...lines]
   const parent = pick(random, [
     '',
     '',
@@ -311,7 +311,7 @@ export function generateProject(seed: number): ProjectFiles {
     'extends: {file: base/common.yaml, service: common}',
   ])
   const isIncluded = chance(0.2)
-  const worker = section('worker', withImage(settings(otherKeys, false, 0.3)))
+  const worker = section('worker', withImage('worker:1', settings(otherKeys, false, 0.3)))
   const { version = [], name = [], ...objects } = TOP_LEVEL
   const header = () =>
     settings(
@@ -338,8 +338,11 @@ export function generateProject(seed: number): ProjectFiles {
     ...header(),
     ...(isIncluded ? ['include: [base/worker.yaml]'] : []),
     ...section('services', [
-      ...section('web', [...(parent ? [parent] : []), ...withImage(settings(webKeys, parent !== ''))]),
-      ...section('api', withImage(settings(otherKeys, false, 0.4))),
+      ...section('web', [
+        ...(parent ? [parent] : []),
+        ...withImage('web:1', settings(webKeys, parent !== '')),
+      ]),
+      ...section('api', withImage('api:1', settings(otherKeys, false, 0.4))),
       ...(isIncluded ? [] : worker),
     ]),
     ...declarations,
@@ -366,7 +369,7 @@ export function generateProject(seed: number): ProjectFiles {
       'prod.yaml': toText(later),
       ...(parent.includes('file') && {
         'base/common.yaml': toText(
-          section('services', section('common', withImage(settings(serviceKeys, false)))),
+          section('services', section('common', withImage('base:1', settings(serviceKeys, false)))),
         ),
       }),
       ...(isIncluded && { 'base/worker.yaml': toText(section('services', worker)) }),

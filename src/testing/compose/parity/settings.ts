@@ -114,13 +114,17 @@ const RESOURCE_KEYS = {
 }
 
 function addComposeService(name: string, model: Fields, result: Settings): void {
-  const { restart, tmpfs, shm_size, depends_on, links, container_name, build, ...rest } = recordOf(
-    model[name],
-  )
+  const { restart, tmpfs, shm_size, depends_on, links, container_name, build, volumes_from, ...rest } =
+    recordOf(model[name])
   // These are already applied to the model.
   const { profiles: _, label_file: _labelFile, env_file: _envFile, ...service } = rest
   const path = `services.${name}`
-  flatten(normalizeService(service), path, result)
+  const inherited = listOf(volumes_from).flatMap((other) => listOf(getPath(model, textOf(other), 'volumes')))
+  flatten(
+    normalizeService({ ...service, volumes: [...listOf(service['volumes']), ...inherited] }),
+    path,
+    result,
+  )
   const fill = (key: string, value: unknown) => {
     for (const [each, text] of flatten(value, `${path}.${key}`)) if (!result.has(each)) result.set(each, text)
   }
@@ -174,14 +178,15 @@ function expandTemplates(text: string): string {
     action === '{{' ? '(rejected by Swarm)' : action.replace('{{"{{"}}', '{{'),
   )
 }
-const TEMPLATE_FIELDS = /^services\.[^.]+\.(environment\.|hostname$|volumes\..*\.source$)/
+const TEMPLATE_FIELDS =
+  /^services\.[^.]+\.(environment\.|hostname$|volumes\..*\.source$)|^volumes\.[^.]+\.(labels|driver_opts)\./
 
-export function listStackSettings({ source, stack, folder }: LoadedProject, file: ComposeFile): Settings {
+export function listStackSettings({ source, stack, root }: LoadedProject, file: ComposeFile): Settings {
   const { lookup, substitute } = variablesOf(source)
   const expand = (text: string) => substitute(text, lookup).text
   const base = posix.join(
     FOLDER_PLACEHOLDER,
-    relative(folder, source.origin?.folder ?? '').replaceAll('\\', '/'),
+    relative(root, source.origin?.folder ?? '').replaceAll('\\', '/'),
   )
   const builds = readProjectRecord(source)?.builds ?? {}
   const services = file.services.map(({ name, ignored: _, ...service }) => {
@@ -219,7 +224,7 @@ export function listStackSettings({ source, stack, folder }: LoadedProject, file
   const withContent = (section: unknown) =>
     mapValues(section, ({ data, file: path, ...object }) => ({
       ...object,
-      file: path && posix.resolve(base, textOf(path).replace(folder, FOLDER_PLACEHOLDER)),
+      file: path && posix.resolve(base, textOf(path).replace(root, FOLDER_PLACEHOLDER)),
       content: data instanceof Uint8Array ? Buffer.from(data).toString() : undefined,
     }))
   const model = {
@@ -233,7 +238,7 @@ export function listStackSettings({ source, stack, folder }: LoadedProject, file
   return new Map(
     [...flatten(model, '')].map(([path, text]) => [
       path,
-      (TEMPLATE_FIELDS.test(path) ? expandTemplates(text) : text).replaceAll(folder, FOLDER_PLACEHOLDER),
+      (TEMPLATE_FIELDS.test(path) ? expandTemplates(text) : text).replaceAll(root, FOLDER_PLACEHOLDER),
     ]),
   )
 }

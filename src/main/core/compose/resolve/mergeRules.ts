@@ -115,6 +115,7 @@ function identify({ expand }: Expander, item: unknown, path: string): string[] {
   if (UNIQUE_NAMES.test(path)) return read('').split('=', 1)
   switch (path) {
     case 'services.*.env_file':
+    case 'services.*.label_file':
       return [read('path')]
     case 'services.*.volumes':
     case 'services.*.devices': {
