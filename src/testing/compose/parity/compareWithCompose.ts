@@ -12,11 +12,20 @@ export async function findSilentDifferences(command: Command, model: unknown): P
   const errors = project.problems.filter(({ severity }) => severity === 'error')
   if (project.file === null || errors.length > 0)
     return isUnrunnable(compose) ? [] : errors.map(({ path, message }) => `refused: ${path}: ${message}`)
+  // A service's name can contain dots.
+  const services = project.file.services
+    .map(({ name }) => `services.${name}`)
+    .toSorted()
+    .toReversed()
   const ours = listStackSettings(project, project.file)
   return [...new Set([...compose.keys(), ...ours.keys()])].flatMap((path) => {
-    const [section, name, ...rest] = path.split('.')
-    const owner = name === undefined ? path : `${section}.${name}`
-    const difference = { owner, key: rest.join('.'), compose: compose.get(path), ours: ours.get(path) }
+    const owner = services.find((each) => path.startsWith(`${each}.`)) ?? path.split('.', 2).join('.')
+    const difference = {
+      owner,
+      key: path.slice(owner.length + 1),
+      compose: compose.get(path),
+      ours: ours.get(path),
+    }
     if (difference.compose === difference.ours || isDeliberate(difference, { project, compose, ours }))
       return []
     return `${path}: ${JSON.stringify(difference.compose)} in Compose, but ${JSON.stringify(difference.ours)}`

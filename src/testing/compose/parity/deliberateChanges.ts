@@ -92,6 +92,18 @@ const EXEMPTIONS: Readonly<Record<string, Exemption>> = {
     const port = /^ports\.([1-9][^. ]*)/.exec(key)?.[1]
     return compose.has(`${owner}.ports.${port} (again).mode`)
   },
+  'a build option does not change the image': ({ key, ours }) =>
+    ours === undefined && /^build\.(cache_from|cache_to|tags|provenance|sbom)$/.test(key),
+  'a CPU quota is a limit': ({ owner, key }, comparison) =>
+    /^cpu_(quota|period)$|^deploy\.resources\.limits\.cpus$/.test(key) &&
+    isListed(comparison, `${owner}.cpu_quota`),
+  'the API socket is a mount': ({ owner, key }, comparison) =>
+    /^use_api_socket$|^volumes\.\/var\/run\/docker\.sock\./.test(key) &&
+    isListed(comparison, `${owner}.use_api_socket`),
+  'a volume cannot bind a folder of the project': ({ owner, key, ours }, { compose }) =>
+    ours === undefined &&
+    key.startsWith('driver_opts.') &&
+    isProjectPath(compose.get(`${owner}.driver_opts.device`)),
   'a slow start is not a failure': added('healthcheck.start_period', /^120000000000$/),
   'a health check can use the service’s name': added('hostname', /./, 'healthcheck.hostname'),
   'a database has no virtual IP': added('deploy.endpoint_mode', /^dnsrr$/),

@@ -211,6 +211,27 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
   ),
   'the command and entrypoint are null': single('command: null, entrypoint: '),
   'a host has two addresses': single('extra_hosts: {a: [192.0.2.1, "::1"], b: 192.0.2.2}'),
+  'addresses are separated by commas': single('extra_hosts: ["a=192.0.2.1,192.0.2.2", "b:::1"]'),
+  'a name server is an unset variable': single('dns: "${DNS}"'),
+  'a secret’s file is missing, and only an inactive service uses it': {
+    files: {
+      'compose.yaml': app(
+        'user: a',
+        '  debug: {image: a, profiles: [a], secrets: [key]}\nsecrets: {key: {file: ./gone}}',
+      ),
+    },
+  },
+  'an included service’s env file uses its own .env': {
+    files: {
+      'compose.yaml': app('user: a', 'include: [api/compose.yaml]'),
+      'api/compose.yaml': 'services:\n  api: {image: api:1, env_file: a.env}\n',
+      'api/.env': 'HOST=db\n',
+      'api/a.env': 'URL=http://${HOST}\n',
+    },
+  },
+  'a mount asks for an SELinux label': single(
+    'volumes: [{type: bind, source: /a, target: /a, bind: {selinux: z}}]',
+  ),
   'labels are booleans': {
     files: {
       'compose.yaml': app(

@@ -70,6 +70,7 @@ const SERVICE: Readonly<Record<string, Shape>> = {
     '.',
     './lib',
     '{context: ./lib, target: prod}',
+    '{context: ., pull: true, no_cache: "${YES}"}',
     '{context: ., dockerfile: lib/Dockerfile}',
     (random) => `{context: ., args: ${assignments(['A', 'FROM_SHELL'], [...TEXTS, null])(random)}}`,
   ),

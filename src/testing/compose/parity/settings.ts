@@ -155,7 +155,10 @@ function addComposeService(name: string, model: Fields, result: Settings): void 
     addAlias(owner, alias)
   // An empty entrypoint replaces the image's, but the Engine treats an empty command like none.
   if (JSON.stringify(service['entrypoint']) === '[]') fill('entrypoint', [''])
-  fill('build', build)
+  const secretIds = listOf(getPath(build, 'secrets')).map((use) =>
+    posix.basename(textOf(getPath(use, 'target'))),
+  )
+  fill('build', build && { ...recordOf(build), secrets: toSet(secretIds) })
 }
 
 export function listComposeSettings(model: unknown): Settings {
@@ -205,6 +208,9 @@ export function listStackSettings({ source, stack, root }: LoadedProject, file: 
         dockerfile: build.inline === undefined ? expand(build.dockerfile) : undefined,
         dockerfile_inline: build.inline && expand(build.inline),
         target: build.target && expand(build.target),
+        pull: build.pull && expand(build.pull),
+        no_cache: build.noCache && expand(build.noCache),
+        secrets: toSet(build.secrets?.map(({ id }) => id)),
         args: Object.fromEntries(args.map(([key = '', value = lookup(key)]) => [key, value])),
       },
     }

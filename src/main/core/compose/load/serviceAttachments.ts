@@ -93,6 +93,15 @@ export function mountsOf(
     const itemPath = [...path, index]
     const mount =
       item.kind === 'map' ? parseLongMount(reader, item, itemPath) : parseShortMount(reader, item, itemPath)
+    const isRelabeled = /:(?:\w+,)*z(?:,\w+)*$/i.test(textOf(item) ?? '') || at(at(item, 'bind'), 'selinux')
+    if (mount?.type === 'bind' && isRelabeled)
+      reader.problems.note(
+        'selinuxLabel',
+        itemPath,
+        item.span,
+        'Swarm ignores the mount options z and Z.',
+        'If a node enforces SELinux, label the folder on that node: chcon -R -t container_file_t FOLDER',
+      )
     return mount === null ? [] : [resolveBindSource(reader, context, mount, item, itemPath)]
   })
 }
@@ -101,17 +110,7 @@ function parseShortMount(reader: ValueReader, tree: Tree, path: Path): ComposeMo
   const spec = textOf(tree)
   if (spec === undefined) return null
   const parsed = parseMount(spec)
-  if (!('problem' in parsed)) {
-    if (parsed.type === 'bind' && /:(?:\w+,)*z(?:,\w+)*$/i.test(spec))
-      reader.problems.note(
-        'selinuxLabel',
-        path,
-        tree.span,
-        'Swarm ignores the mount options z and Z.',
-        'If a node enforces SELinux, label the folder on that node: chcon -R -t container_file_t FOLDER',
-      )
-    return parsed
-  }
+  if (!('problem' in parsed)) return parsed
   reader.problems.error(
     'mount',
     path,

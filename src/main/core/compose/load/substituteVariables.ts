@@ -1,7 +1,6 @@
 // Substitutes $A, ${A}, ${A:-b}, ${A-b}, ${A:?e}, ${A?e} and $$ as `docker stack deploy` does. Also supports
 // ${A:+c} and ${A+c}, which Compose accepts but `docker stack deploy` rejects.
 import { assertNever } from '../../../../shared/errors.ts'
-import { findClosingBrace } from './parseEnvStatement.ts'
 import type { Lookup } from './variables.ts'
 
 export interface VariableUse {
@@ -93,7 +92,9 @@ export function substituteLikeCompose(text: string, lookup: Lookup): Substitutio
       const close = braced === undefined ? from - 1 : findClosingBrace(rest, from)
       if (close === null || written === '${') {
         issues.push({ kind: 'invalid', at: 0, near: excerptAt(rest, found.index) })
-        break
+        result += rest.slice(0, from)
+        rest = rest.slice(from)
+        continue
       }
       const variable = bare ?? braced
       const operand = rest.slice(from, close)
@@ -115,6 +116,16 @@ export function substituteLikeCompose(text: string, lookup: Lookup): Substitutio
     return result + rest
   }
   return { text: run(text), uses, issues, lastValidAt: -1 }
+}
+
+/** Returns the offset of the `}` that closes the brace opened before `from`, or null if there is none. */
+function findClosingBrace(text: string, from: number): number | null {
+  let depth = 1
+  for (let offset = from; offset < text.length; offset++) {
+    if (text[offset] === '{') depth++
+    else if (text[offset] === '}' && --depth === 0) return offset
+  }
+  return null
 }
 
 /** Returns the start of an invalid variable reference, to quote in an error message. */

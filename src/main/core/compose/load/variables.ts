@@ -1,9 +1,9 @@
 // The variables used for interpolation. Variables that are set on the stack override variables from `.env`.
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { ComposeLocation, StackCheck } from '../../../../shared/model/swarm/stack.ts'
-import { escapeDollars, parseEnvStatement, type EscapedLookup } from './parseEnvStatement.ts'
+import { parseEnvStatement } from './parseEnvStatement.ts'
 import type { Problems } from './problems.ts'
-import type { substitute } from './substituteVariables.ts'
+import { substituteLikeCompose, type substitute } from './substituteVariables.ts'
 import type { SourceText } from './yamlTree.ts'
 
 export type Lookup = (name: string) => string | undefined
@@ -101,22 +101,15 @@ export function readAssignments(
   const { text } = source
   for (let offset = 0; offset < text.length;) {
     const from = offset
-    const find: EscapedLookup = (name) => {
-      const value = lookup(name, source.locate(from, from)) ?? values.get(name)
-      return value === undefined ? undefined : escapeDollars(value)
-    }
-    let usesUnsetVariable = false
-    const { name, value, end, hasBadQuotes } = parseEnvStatement(text, from, find, (unsetName) => {
-      usesUnsetVariable ||= unsetName !== null
-    })
+    const { name, value, end, hasBadQuotes } = parseEnvStatement(text, from)
     offset = end + 1
     const raw = text.slice(from, end)
     const place = source.locate(from, from + raw.trimEnd().length)
     if (name !== null && value !== null) {
-      values.set(
-        name,
-        value.replaceAll('$$', () => '$'),
-      )
+      const find = (each: string) => lookup(each, place) ?? values.get(each)
+      const { text: expanded, uses } = substituteLikeCompose(value, find)
+      const usesUnsetVariable = uses.some((use) => use.fallback === null && find(use.name) === undefined)
+      values.set(name, expanded)
       // Keep the value and the referenced variable name out of the message, because either may be part of a
       // password.
       if (usesUnsetVariable) {

@@ -34,7 +34,7 @@ function readStatements(text: string): Statements | null {
   const statements: Statements = new Map()
   let lead = ''
   for (let offset = 0; offset < text.length;) {
-    const { name, end } = parseEnvStatement(text, offset, () => '')
+    const { name, end } = parseEnvStatement(text, offset)
     const statement = text.slice(offset, end + 1)
     offset = end + 1
     if (name === null) lead += statement

@@ -4,6 +4,7 @@ import type { StackFile, StackSource } from '../../../../shared/model/swarm/stac
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { bytesOf } from '../../../core/compose/load/decodeText.ts'
 import { parseEnvStatement } from '../../../core/compose/load/parseEnvStatement.ts'
+import { substituteLikeCompose } from '../../../core/compose/load/substituteVariables.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
@@ -106,10 +107,9 @@ export const REFERENCE = '\0'
  */
 export function splitEnvFile(file: StackFile, isLiteral = false) {
   const content = textOf(file).replaceAll(/\r(?!\n)/g, '\n')
-  const parse = (text: string, offset = 0) => parseEnvStatement(text, offset, () => REFERENCE)
   const statements = isLiteral ? content.split('\n') : []
   for (let offset = isLiteral ? Infinity : 0; offset <= content.length;) {
-    const { end } = parse(content, offset)
+    const { end } = parseEnvStatement(content, offset)
     statements.push(content.slice(offset, end))
     offset = end + 1
   }
@@ -118,9 +118,9 @@ export function splitEnvFile(file: StackFile, isLiteral = false) {
     : /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s
   return statements.map((text) => {
     const [, prefix = '', name = '', rawValue = ''] = pattern.exec(text.trimEnd()) ?? []
-    const value = isLiteral
-      ? text.slice(text.indexOf('=') + 1).replace(/\r$/, '')
-      : (parse(text).value ?? '').replaceAll('$$', '$')
-    return { text, prefix, name, rawValue, value, isComment: text.trimStart().startsWith('#') }
+    const { text: value, uses } = isLiteral
+      ? { text: text.slice(text.indexOf('=') + 1).replace(/\r$/, ''), uses: [] }
+      : substituteLikeCompose(parseEnvStatement(text, 0).value ?? '', () => REFERENCE)
+    return { text, prefix, name, rawValue, value, uses, isComment: text.trimStart().startsWith('#') }
   })
 }

@@ -102,7 +102,7 @@ function selectValues(
       if (name === '') return text
       const isEffective = effective.get(name) === statement
       const isInService =
-        !isLiteral(original) && usesVariables(statement)
+        statement.uses.length > 0
           ? services.some((each) => each.environment?.[name] !== undefined)
           : environment.has(`${name}=${statement.value}`)
       const isReferenced = !isLiteral(original) && referenced.has(name)
@@ -141,9 +141,6 @@ function selectValues(
     withheld: Object.fromEntries(withheld),
   }
 }
-
-const usesVariables = ({ text, value }: EnvStatement): boolean =>
-  value.includes(REFERENCE) || /\$\{\w+:?\+/.test(text)
 
 /** The texts that a statement reveals: its value around the variables, and a default that may be an old password. */
 function listTexts({ name, text, value }: EnvStatement): string[] {

@@ -26,3 +26,10 @@ it.each([
   expect(Object.keys({ ...file?.secrets, ...file?.configs })).toEqual(['site'])
   expect(file?.read.byOthers.size).toBe(kind === 'configs' ? 1 : 0)
 })
+
+it('still refuses a secret that a service uses, if its file is missing', () => {
+  const text = 'services: {web: {image: a, secrets: [{source: key}]}}\nsecrets: {key: {file: ./gone}}'
+  expect(loadStack(translateFiles({ 'compose.yml': text }).source).problems).toMatchObject([
+    { code: 'compose.fileMissing' },
+  ])
+})

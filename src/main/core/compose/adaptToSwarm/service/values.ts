@@ -22,12 +22,18 @@ export function adaptValues(context: RuleContext): void {
     if (isPlain(valueOf(node, key), /^(|~|null|Null|NULL)$/) || plainOf(valueOf(node, key)) === null)
       dropKey(node, key)
   clearEntrypoint(context)
-  const hosts = mapIn(node, 'extra_hosts')?.items ?? []
-  if (!hosts.some(({ value }) => isSeq(value))) return
-  const entries = hosts.flatMap(({ key, value }) =>
-    textsOf(value).map((each) => quoted(`${keyOf(key)}:${each}`)),
-  )
-  setKey(node, 'extra_hosts', list(entries))
+  // Compose also takes a host's addresses as a list, or separated by commas.
+  const pairs = mapIn(node, 'extra_hosts')?.items
+  const hosts =
+    pairs?.map(({ key, value }) => `${keyOf(key)}:${textsOf(value).join()}`) ??
+    textsOf(valueOf(node, 'extra_hosts'))
+  const split = hosts.flatMap((each) => each.replaceAll(',', `,${/^[^=:]*./.exec(each)?.[0]}`).split(','))
+  if (split.length > hosts.length || pairs?.some(({ value }) => isSeq(value)))
+    setKey(node, 'extra_hosts', list(split.map(quoted)))
+  // Compose ignores an empty entry, as in `dns: ${DNS}`.
+  const servers = textsOf(valueOf(node, 'dns'))
+  const used = servers.filter((each) => expandVariables(context, each) !== '')
+  if (used.length < servers.length) setKey(node, 'dns', list(used.map(quoted)))
 }
 
 const isPlain = (value: unknown, pattern: RegExp): boolean =>

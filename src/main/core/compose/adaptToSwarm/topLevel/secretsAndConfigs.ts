@@ -3,15 +3,18 @@
 import { posix } from 'node:path'
 import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
+import { getPath } from '../../../../../shared/util/json.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { nameFromPath, uniqueName } from '../generatedNames.ts'
-import { expandVariables, type RuleContext } from '../ruleContext.ts'
+import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
   ensureMap,
   hasKey,
   list,
+  mapIn,
+  plainOf,
   mapping,
   quoted,
   seqIn,
@@ -24,6 +27,13 @@ import {
 export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   if (hasKey(context.node, 'content')) adaptInlineContent(context, kind, name)
   if (hasKey(context.node, 'environment')) adaptEnvironmentSource(context, kind, name)
+  // Compose needs the file only if a service uses it. Often, that service's profile is off.
+  const { files, root } = context.stack
+  const path = expandPath(context, textIn(context.node, 'file') ?? '')
+  if (path === '' || files.has(toProjectPath(context, path))) return
+  const uses = Object.values(plainOf(mapIn(root, 'services')) ?? {}).map((each) => getPath(each, kind))
+  if (!expandVariables(context, JSON.stringify(uses)).includes(`"${name}"`))
+    dropKey(ensureMap(root, kind), name)
 }
 
 function adaptInlineContent(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
