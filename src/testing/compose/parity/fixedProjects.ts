@@ -23,6 +23,16 @@ const envFile = (text: string, env = {}): ProjectFiles =>
 const VOLUMES = 'volumes: {one: {}, two: {}}'
 
 export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
+  'numbers and booleans are quoted': {
+    files: {
+      'compose.yaml': app(
+        `read_only: "true", init: yes, healthcheck: {test: a, retries: "3"}, deploy: {replicas: "2"}, ulimits: {nofile: "64"},
+    ports: [{target: "80", published: "8080"}], configs: [{source: a, mode: "0440"}], networks: [back], user: "010"`,
+        'configs: {a: {file: a.conf}}\nnetworks: {back: {internal: "true"}}',
+      ),
+      'a.conf': 'a',
+    },
+  },
   'a later file empties a variable': pair(app('environment: {DEBUG: "1"}'), web('environment: {DEBUG: ""}')),
   'a later file takes a key from an unset variable': pair(
     app('environment: {JWT_KEY: dev-key}'),

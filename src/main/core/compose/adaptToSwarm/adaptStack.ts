@@ -28,6 +28,7 @@ import { mayBeSetupService, proposeRestartPolicy } from './service/setupServices
 import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
+import { unquoteValues } from './service/values.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptNetwork } from './topLevel/networks.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
@@ -97,6 +98,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     mounted: new Map(),
   }
   const top = createRuleContext(stack, { path: '', service: null, node: stack.root })
+  unquoteValues(stack.root)
   translateServices(top)
   translateTopLevel(top)
   addPortRelay(stack)

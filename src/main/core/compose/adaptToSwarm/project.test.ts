@@ -92,6 +92,13 @@ describe('builds', () => {
     )
   })
 
+  it('start from an existing image of another service by choice', () => {
+    const text = services('base: { build: base, image: app-base }', 'web: { build: . }')
+    const choices = { 'services.web.base': { way: 'accept' } }
+    const { record } = translate(text, { others: { Dockerfile: 'FROM app-base' }, choices })
+    expect(record.notes).toMatchObject([{ severity: 'warning', code: 'unsupported' }])
+  })
+
   it('keep a service out that the user left out because of its build secrets', () => {
     const text = `${services('web: { image: web }', 'api: { build: { secrets: [token] } }')}secrets: { token: { environment: TOKEN } }`
     const list = (choices: AdaptChoices) => Object.keys(translate(text, { choices }).services).toSorted()

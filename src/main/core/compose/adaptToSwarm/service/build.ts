@@ -76,11 +76,16 @@ function refuseBuiltBase(context: RuleContext): void {
     key: 'build',
     idSuffix: 'base',
     effect: 'refused',
-    title: `The build starts from the image of ${base.service}`,
+    title: ({ way }) =>
+      `The build starts from ${way === 'accept' ? 'an existing image instead of the build' : 'the image'} of ${base.service}`,
     reason: 'Swarmdeck builds each image separately, under its own name.',
     hint: 'Make both images stages of one Dockerfile, and choose each stage with “target”.',
     switchable: false,
-    report: () => ['error', 'unsupported'],
+    ways: [
+      { id: 'refuse', label: 'Do not deploy the project' },
+      { id: 'accept', label: 'Use the image of that name in its registry or on the node' },
+    ],
+    report: ({ way }) => [way === 'accept' ? 'warning' : 'error', 'unsupported'],
   })
 }
 

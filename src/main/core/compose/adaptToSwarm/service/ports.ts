@@ -38,9 +38,6 @@ export const relayOption = (address: string) => ({
 export const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
 const databaseReason = `If the port is published, ${lowerFirst(DATABASE_PORT_RISK)}`
 
-/** Scalars created by adaptation rules have no `type`, and count as unquoted. */
-const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
-
 /** Identifies a port by its mapping as written, such as `ports.8080:80`. */
 export function portId(item: unknown): string {
   if (!isMap(item)) return `ports.${textOf(item) ?? ''}`
@@ -88,18 +85,7 @@ export function adaptPort(context: RuleContext, item: unknown): readonly unknown
     }
     const published = valueOf(item, 'published')
     const text = textOf(published)
-    if (text !== null && isQuoted(published) && /^\d+$/.test(text)) {
-      context.propose({
-        key: 'ports',
-        idSuffix: `${portId(item)}.published`,
-        effect: 'changed',
-        title: `The published port ${text} is converted to a number`,
-        reason: 'Stack files require an unquoted number here.',
-        switchable: false,
-        at: published,
-      })
-      setKey(item, 'published', plainScalar(text))
-    } else if (text !== null && /^\d+-\d+$/.test(text)) {
+    if (text !== null && /^\d+-\d+$/.test(text)) {
       context.propose({
         key: 'ports',
         idSuffix: `${portId(item)}.published`,

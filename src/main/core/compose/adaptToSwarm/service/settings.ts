@@ -1,4 +1,4 @@
-// Adapts the remaining service settings: environment, file modes, labels, logging and platform.
+// Adapts the remaining service settings: environment, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { Problems } from '../../load/problems.ts'
@@ -20,7 +20,6 @@ import {
   mapIn,
   mapping,
   plainOf,
-  seqIn,
   plainScalar,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
@@ -33,32 +32,9 @@ export function adaptSettings(context: RuleContext): void {
   adaptBuild(context)
   adaptEnvFile(context)
   adaptValues(context)
-  adaptFileModes(context)
   adaptLabels(context)
   adaptLegacyLogging(context)
   adaptPlatform(context)
-}
-
-/** Stack files reject a quoted mode such as `mode: "0440"`. */
-function adaptFileModes(context: RuleContext): void {
-  for (const key of ['secrets', 'configs']) {
-    for (const item of seqIn(context.node, key)?.items ?? []) {
-      const mode = isMap(item) ? valueOf(item, 'mode') : null
-      if (!isMap(item) || !isScalar(mode) || mode.type === 'PLAIN') continue
-      const text = textOf(mode) ?? ''
-      if (!/^0?[0-7]+$/.test(text)) continue
-      context.propose({
-        key,
-        idSuffix: `${key}.${textIn(item, 'source') ?? ''}.mode`,
-        effect: 'changed',
-        title: `The file mode ${text} is converted to a number`,
-        reason: 'Stack files require an unquoted number here.',
-        switchable: false,
-        at: mode,
-      })
-      setKey(item, 'mode', plainScalar(text.startsWith('0') ? text : `0${text}`))
-    }
-  }
 }
 
 function adaptLegacyLogging(context: RuleContext): void {

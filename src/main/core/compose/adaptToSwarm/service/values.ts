@@ -1,5 +1,6 @@
 // Rewrites values that Compose accepts, but that a stack file rejects or ignores.
-import { isScalar, isSeq } from 'yaml'
+import { isMap, isScalar, isSeq } from 'yaml'
+import { shapesAt } from '../../../../../shared/compose/composeKeys.ts'
 import {
   dropKey,
   hasKey,
@@ -34,6 +35,22 @@ export function adaptValues(context: RuleContext): void {
   const servers = textsOf(valueOf(node, 'dns'))
   const used = servers.filter((each) => expandVariables(context, each) !== '')
   if (used.length < servers.length) setKey(node, 'dns', list(used.map(quoted)))
+}
+
+/** Compose converts `retries: "3"` and `read_only: "true"`, but a stack file needs a number or boolean. */
+export function unquoteValues(node: unknown, path: readonly string[] = []): void {
+  if (isMap(node)) for (const { key, value } of node.items) unquoteValues(value, [...path, keyOf(key)])
+  if (isSeq(node)) for (const item of node.items) unquoteValues(item, [...path, '[]'])
+  if (!isScalar(node)) return
+  const text = textOf(node) ?? ''
+  const types = shapesAt(path).flatMap((shape) => (shape.kind === 'scalar' ? shape.types : []))
+  if (types.length === 0 || types.includes('text')) return
+  if (types.includes('flag') && /^(true|yes|y|on|false|no|n|off)$/i.test(text))
+    node.value = String(/^(true|yes|y|on)$/i.test(text))
+  else if (node.type === 'PLAIN' || !/^-?\d+(\.\d+)?$/.test(text)) return
+  // A quoted file mode is octal.
+  else if (path.at(-1) === 'mode') node.value = text.replace(/^0?/, '0')
+  node.type = 'PLAIN'
 }
 
 const isPlain = (value: unknown, pattern: RegExp): boolean =>
