@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, request as forward, type IncomingMessage, type ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
+import { gunzipSync } from 'node:zlib'
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { startDemoEngine } from '../../demo/engine.ts'
@@ -36,7 +37,7 @@ export async function startBuildingEngine() {
 
   /** The image depends only on the Dockerfile and on the files that it names. */
   async function build(request: IncomingMessage, response: ServerResponse, query: URLSearchParams) {
-    const files = readTar(await buffer(request))
+    const files = readTar(gunzipSync(await buffer(request)))
     engine.builds.push({ files, query })
     const send = (message: object) => response.write(`${JSON.stringify(message)}\n`)
     try {

@@ -16,3 +16,12 @@ export async function runInSlices<Result>(work: SliceableWork<Result>): Promise<
     sliceStart = performance.now()
   }
 }
+
+let yieldedAt = 0
+
+/** For work that awaits only promises that are already settled, which never lets the event loop run. */
+export async function yieldIfBusy(): Promise<void> {
+  if (performance.now() - yieldedAt < SLICE_MS) return
+  await setImmediate()
+  yieldedAt = performance.now()
+}

@@ -1,6 +1,16 @@
 // Collects a build context from uploaded files, a local folder or a Git clone, and applies its ignore file.
-import { createReadStream, type Dirent } from 'node:fs'
-import { access, constants, lstat, readdir, readlink } from 'node:fs/promises'
+import {
+  accessSync,
+  closeSync,
+  constants,
+  createReadStream,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  type Dirent,
+} from 'node:fs'
 import { join } from 'node:path'
 import type { HeldContext } from '../../../shared/contract/builds.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -10,14 +20,22 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { readDockerignore } from '../../core/compose/dockerignore.ts'
 import { isAtOrBelow } from '../../core/compose/mountedFiles.ts'
+import { runInSlices, yieldIfBusy, type SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
 import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, readLinkedText, type GitIndex } from '../../core/git/gitIndex.ts'
 import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 
+export interface ContextEntry extends TarEntry {
+  /** Differs after any write to a local file, also if its size and time stay the same. */
+  readonly changedAtMs?: number
+  /** True for a Dockerfile that `COPY` must not see. */
+  readonly isIgnored?: boolean
+}
+
 /** File contents are read lazily, when they are sent. */
 export interface BuildContext extends Omit<HeldContext, 'id'> {
-  readonly entries: readonly TarEntry[]
+  readonly entries: readonly ContextEntry[]
   /**
    * The path of the app's folder within the context, ending with `/`. Set if the context is a whole monorepo
    * workspace.
@@ -27,6 +45,7 @@ export interface BuildContext extends Omit<HeldContext, 'id'> {
 
 const MAX_FILES = 50_000
 const MAX_BYTES = 4 * 1024 ** 3
+const MAX_SYNC_READ_BYTES = 1024 ** 2
 
 export const contextFromFiles = (files: readonly StackFile[]): BuildContext =>
   createContext(
@@ -77,13 +96,14 @@ export async function contextFromFolder(
     )
   const isExcluded = (path: string): boolean => !isIncluded(path) && ignores(path)
   const hasExceptions = /^\s*!/m.test(ignoreText)
-  const entries: TarEntry[] = []
+  const entries: ContextEntry[] = []
   let ignored = 0
   let files = 0
   let bytes = 0
-  const walk = async (directory: string): Promise<void> => {
+  // For many small files, the synchronous functions need a fraction of the time.
+  function* walk(directory: string): SliceableWork<void> {
     signal.throwIfAborted()
-    const found = await readdir(join(folder, directory), { withFileTypes: true })
+    const found = readdirSync(join(folder, directory), { withFileTypes: true })
     for (const each of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       const path = directory === '' ? each.name : `${directory}/${each.name}`
       const fullPath = join(folder, path)
@@ -92,36 +112,44 @@ export async function contextFromFolder(
       const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
       // An unreadable path is not an error if the ignore file excludes it. Such paths are often owned by a
       // user account from inside a container.
-      const isUnreadable =
-        shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(fullPath, each))
+      const isUnreadable = shouldVisit && ignores(path) && !each.isSymbolicLink() && !canRead(fullPath, each)
       if (isSkipped || isUnreadable) ignored++
       if (!shouldVisit || isUnreadable) continue
-      const stat = await lstat(fullPath)
+      yield
+      const stat = lstatSync(fullPath)
       const isExecutable = each.isDirectory() || index.executables?.has(fullPath) === true
       // Use fixed file modes for a Git checkout, so that the image does not depend on the OS or umask.
       const mode = index.executables === null ? archiveMode(stat.mode) : isExecutable ? 0o755 : 0o644
       const target = each.isSymbolicLink()
-        ? toPosixPath(await readlink(fullPath), process.platform)
+        ? toPosixPath(readlinkSync(fullPath), process.platform)
         : index.textLinks.get(fullPath)
-      // Browsers and build tools compare times. A clone's files have the time of the checkout, which, unlike that of
-      // a commit, is always later than the previous build. Tar has no times before 1970.
-      const mtime = new Date(Math.max(0, stat.mtimeMs))
+      // Browsers and build tools compare times. A clone's files get the time of the build, which, unlike that of a
+      // commit, is always later than the previous build. Tar has no times before 1970.
+      const common = {
+        path,
+        mode,
+        ...(index === NO_GIT_INDEX && { mtime: new Date(Math.max(0, stat.mtimeMs)) }),
+      }
       if (each.isDirectory()) {
-        if (!isExcluded(path)) entries.push({ path, mode, mtime, content: { kind: 'folder' } })
-        await walk(path)
+        if (!isSkipped) entries.push({ ...common, content: { kind: 'folder' } })
+        yield* walk(path)
       } else if (target !== undefined)
-        entries.push({ path, mode: 0o777, mtime, content: { kind: 'link', target } })
+        entries.push({ ...common, mode: 0o777, content: { kind: 'link', target } })
       else if (each.isFile()) {
         bytes += stat.size
-        const content = { kind: 'file', size: stat.size, read: () => createReadStream(fullPath) } as const
-        entries.push({ path, mode, mtime, content })
+        const content = {
+          kind: 'file',
+          size: stat.size,
+          read: () => readLocalFile(fullPath, stat.size),
+        } as const
+        entries.push({ ...common, changedAtMs: stat.ctimeMs, content })
       }
       if (!each.isDirectory() && ++files > MAX_FILES) throw tooLargeError(`more than ${MAX_FILES} files`)
       if (bytes > MAX_BYTES) throw tooLargeError(`more than ${formatPreciseBytes(MAX_BYTES)}`)
     }
   }
   try {
-    await walk('')
+    await runInSlices(walk(''))
   } catch (error) {
     if (error instanceof AppError || signal.aborted) throw error
     const reason = errorMessage(error)
@@ -134,9 +162,22 @@ export async function contextFromFolder(
   return createContext(entries, ignored)
 }
 
+/** A link that has replaced the file is not followed, because it could lead out of the context. */
+async function* readLocalFile(path: string, size: number): AsyncGenerator<Uint8Array> {
+  const fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW)
+  if (size > MAX_SYNC_READ_BYTES)
+    return yield* createReadStream('', { fd, highWaterMark: MAX_SYNC_READ_BYTES })
+  try {
+    yield readFileSync(fd)
+  } finally {
+    closeSync(fd)
+  }
+  await yieldIfBusy()
+}
+
 /** Replaces any existing entry with the same path. */
-export function withFile(context: BuildContext, file: StackFile): BuildContext {
-  const added = createFileEntry(normalizePath(file.path), bytesOf(file))
+export function withFile(context: BuildContext, file: StackFile, isIgnored = false): BuildContext {
+  const added = { ...createFileEntry(normalizePath(file.path), bytesOf(file)), isIgnored }
   const others = context.entries.filter(({ path }) => path !== added.path)
   return createContext([...others, added], context.ignored)
 }
@@ -154,7 +195,9 @@ export async function applyIgnoreFile(
   const text = ignoreText ?? (await ignoreTextFor(dockerfilePath, (path) => readContextFile(context, path)))
   if (text === null) return context
   const ignores = readDockerignore(text)
-  const entries = context.entries.filter(({ path }) => path === dockerfilePath || !ignores(path))
+  const entries = context.entries.flatMap((entry) =>
+    ignores(entry.path) ? (entry.path === dockerfilePath ? { ...entry, isIgnored: true } : []) : entry,
+  )
   return createContext(entries, context.ignored + context.entries.length - entries.length)
 }
 
@@ -203,7 +246,7 @@ export async function loadIntoMemory(context: BuildContext): Promise<BuildContex
   return createContext(entries, context.ignored)
 }
 
-function createContext(entries: readonly TarEntry[], ignored: number): BuildContext {
+function createContext(entries: readonly ContextEntry[], ignored: number): BuildContext {
   const files = entries.filter(({ content }) => content.kind === 'file')
   if (files.length === 0)
     throw new AppError('input.invalid', 'There is nothing to build: the folder contains no files.', {
@@ -220,11 +263,14 @@ function createContext(entries: readonly TarEntry[], ignored: number): BuildCont
   return { entries, files: files.length, bytes, ignored, dockerfiles }
 }
 
-const canRead = (path: string, entry: Dirent): Promise<boolean> =>
-  access(path, entry.isDirectory() ? constants.R_OK | constants.X_OK : constants.R_OK).then(
-    () => true,
-    () => false,
-  )
+function canRead(path: string, entry: Dirent): boolean {
+  try {
+    accessSync(path, entry.isDirectory() ? constants.R_OK | constants.X_OK : constants.R_OK)
+    return true
+  } catch {
+    return false
+  }
+}
 
 /**
  * The filter never excludes Dockerfiles, because the user has not yet chosen which Dockerfile to build.

@@ -4,7 +4,6 @@ import { AppError } from '../../../shared/errors.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { applyIgnoreFile } from './buildContext.ts'
@@ -12,6 +11,7 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { readInfo } from '../../core/docker/api/system.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
+import { repositoryOf } from '../../core/images/repoDigests.ts'
 import { runBuild, pushImage, type BuildOptions } from './buildStream.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { readDockerfile, findBaseImages } from './dockerfile.ts'
@@ -40,12 +40,19 @@ export async function buildImage(
   const build: Step = {
     title: `Build ${action.image} on ${nodeName}`,
     async *run(_, stepSignal) {
-      const files = `${context.files} ${context.files === 1 ? 'file' : 'files'}, ${formatPreciseBytes(context.bytes)}`
-      yield { detail: `Sending ${files}`, log: [`Sending ${files} to ${nodeName}`] }
       try {
         id = yield* streamOutput(async (log) => {
           const { dockerfile, target, args, secrets, image } = action
-          const build = { context, dockerfile, target, args, secrets, image, node: nodeName }
+          const build = {
+            context,
+            dockerfile,
+            target,
+            args,
+            secrets,
+            image,
+            node: nodeName,
+            cacheKey: repositoryOf(image),
+          }
           return buildDockerfile(await getBuildEngine(stepSignal), text, build, tools.logins, log, stepSignal)
         })
       } catch (error) {

@@ -4,8 +4,8 @@
 // - Field 3, output: 1 = digest, 4 = text
 // - Field 4, warnings: 3 = text
 import { StringDecoder } from 'node:string_decoder'
-import protobuf from 'protobufjs/minimal.js'
 import { createLineSplitter } from '../../core/actions/streamOutput.ts'
+import { bytesOf, decodeFields, textOf } from './session/protobufFields.ts'
 
 interface Step {
   readonly number: number
@@ -94,23 +94,3 @@ export class BuildProgress {
     this.#log(this.#mask(line))
   }
 }
-
-type Value = number | Uint8Array
-
-/** Returns the values by protobuf field number. */
-function decodeFields(message: Uint8Array): Readonly<Record<number, readonly Value[] | undefined>> {
-  const reader = protobuf.Reader.create(message)
-  const found: Record<number, Value[]> = {}
-  while (reader.pos < reader.len) {
-    const tag = reader.uint32()
-    const all = (found[tag >>> 3] ??= [])
-    if ((tag & 7) === 0) all.push(Number(reader.uint64()))
-    else if ((tag & 7) === 2) all.push(reader.bytes())
-    else reader.skipType(tag & 7)
-  }
-  return found
-}
-const bytesOf = (value: Value | undefined): Uint8Array =>
-  value instanceof Uint8Array ? value : new Uint8Array()
-const textOf = (values: readonly Value[] | undefined): string =>
-  Buffer.from(bytesOf(values?.[0])).toString('utf8')

@@ -98,6 +98,7 @@ describe('a build', () => {
       args: { NPM_TOKEN: 'abc123' },
       image: 'a:1',
       logins: new Map(),
+      cacheKey: 'a',
     }
     return runBuild(fake.engine, { ...options, secrets, node: 'node1', pullBases }, () => {}, signal)
   }

@@ -1,10 +1,12 @@
 // Builds and pushes images through the Engine API, streams the output, and explains failures.
+import { posix } from 'node:path'
 import { Readable } from 'node:stream'
+import { createGzip } from 'node:zlib'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import { createTarStream } from '../../core/docker/tar.ts'
-import type { BuildContext } from './buildContext.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { jsonLines } from '../../core/state/read/jsonLines.ts'
 import { getStreamError } from '../../core/docker/streamError.ts'
@@ -13,7 +15,8 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { startBuild, startPush } from '../../core/docker/api/builds.ts'
 import { createBuildMask, type BuildValues } from './buildMask.ts'
 import type { BuildProgress } from './buildProgress.ts'
-import type { BuildSession } from './buildSession.ts'
+import type { BuildSession } from './session/buildSession.ts'
+import type { UploadOptions } from './session/contextUpload.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
 const streamMessage = z.looseObject({
@@ -26,9 +29,7 @@ const streamMessage = z.looseObject({
     .nullish(),
 })
 
-export interface BuildOptions extends BuildValues {
-  readonly context: BuildContext
-  readonly dockerfile: string
+export interface BuildOptions extends BuildValues, UploadOptions {
   readonly target: string | undefined
   readonly image: string
   readonly labels?: Readonly<Record<string, string>>
@@ -37,8 +38,6 @@ export interface BuildOptions extends BuildValues {
   readonly noCache?: boolean | undefined
   /** Credentials by registry host. Docker Hub's key is `docker.io`. */
   readonly logins: ReadonlyMap<string, { readonly username: string; readonly password: string }>
-  /** The build node's name, for messages. */
-  readonly node: string
   /** Pulls the base images in advance. Used if credentials cannot be passed through a BuildKit session. */
   readonly pullBases: () => Promise<void>
 }
@@ -55,12 +54,14 @@ export async function runBuild(
   signal: AbortSignal,
 ): Promise<string> {
   const { context, dockerfile, target, args, image, labels = {}, logins, secrets, node } = build
-  // Imported on first use, so that loading gRPC and protobuf does not slow down startup.
+  // Imported on first use, so that loading HTTP/2 and protobuf does not slow down startup.
   const { BuildProgress } = await import('./buildProgress.ts')
-  const { openBuildSession } = await import('./buildSession.ts')
+  const { openBuildSession } = await import('./session/buildSession.ts')
+  const { ContextUpload } = await import('./session/contextUpload.ts')
   const mask = createBuildMask(build)
   const progress = new BuildProgress(log, mask)
-  const tar = Readable.from(createTarStream(context.entries), { objectMode: false })
+  const upload = new ContextUpload(build, log)
+  let archive: Readable | undefined
   let session: BuildSession | null = null
   let id = ''
   try {
@@ -69,6 +70,8 @@ export async function runBuild(
       {
         login: (host) => logins.get(host === 'registry-1.docker.io' ? 'docker.io' : host) ?? null,
         secret: (name) => secrets[name] ?? null,
+        syncFiles: upload.serve,
+        sharedKey: upload.sharedKey,
       },
       signal,
     )
@@ -83,25 +86,30 @@ export async function runBuild(
           },
         )
       await build.pullBases()
+      log(`Sending ${pluralize(context.files, 'file')}, ${formatPreciseBytes(context.bytes)}`)
+      archive = Readable.from(createTarStream(context.entries)).compose(createGzip({ level: 1 }))
     }
     const query = {
       version: '2',
-      ...(session === null ? {} : { session: session.id }),
+      ...(session === null
+        ? { dockerfile }
+        : { session: session.id, remote: 'client-session', dockerfile: posix.basename(dockerfile) }),
       t: image,
       ...(build.pull === true && { pull: '1' }),
       ...(build.noCache === true && { nocache: '1' }),
-      dockerfile,
       ...(target === undefined || target === '' ? {} : { target }),
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),
       ...(Object.keys(labels).length === 0 ? {} : { labels: JSON.stringify(labels) }),
     }
-    const response = await startBuild(engine, tar, signal, query)
+    const response = await startBuild(engine, archive ?? Buffer.of(), signal, query)
     for await (const each of jsonLines(response, signal, 'the build')) {
+      if (upload.needsRetry) break
       const { aux, stream } = streamMessage.parse(each)
       if (typeof aux === 'string') progress.read(Buffer.from(aux, 'base64'))
       else if (aux?.ID) id = aux.ID
       if (stream) log(mask(stream))
       const failure = getStreamError(each)
+      if (failure !== null && upload.error instanceof AppError) throw upload.error
       if (failure !== null) throw buildError(mask(failure), progress.failed, node)
     }
   } catch (error) {
@@ -117,11 +125,11 @@ export async function runBuild(
       ? buildError(appError.message, progress.failed, node)
       : appError
   } finally {
-    tar.destroy()
+    archive?.destroy()
     session?.close()
   }
   signal.throwIfAborted()
-  return id
+  return upload.needsRetry ? runBuild(engine, build, log, signal) : id
 }
 
 /**

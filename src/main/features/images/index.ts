@@ -120,3 +120,4 @@ export function createImagesFeature(
     close: recordImageUsage({ clusters, uses, log: deps.log }),
   }
 }
+export { filesChangedError, isInGitFolder, readChecked } from './contextChecksums.ts'

@@ -6,7 +6,7 @@ import { isResponse } from '../readRequests.ts'
 
 export const startBuild = (
   engine: Engine,
-  context: Readable,
+  context: Readable | Buffer,
   signal: AbortSignal,
   query: DialOptions['options'],
 ): Promise<IncomingMessage> => openStream(engine, { path: '/build?', options: query, file: context }, signal)
@@ -25,8 +25,11 @@ export const startPush = (
 
 export const openSessionSocket = (
   engine: Engine,
-  id: string,
-  methods: readonly string[],
+  {
+    id,
+    sharedKey,
+    methods,
+  }: { readonly id: string; readonly sharedKey: string; readonly methods: readonly string[] },
   signal: AbortSignal,
 ): Promise<Duplex> =>
   new Promise((resolve, reject) => {
@@ -38,6 +41,7 @@ export const openSessionSocket = (
           Upgrade: 'h2c',
           'X-Docker-Expose-Session-Uuid': id,
           'X-Docker-Expose-Session-Name': 'swarmdeck',
+          'X-Docker-Expose-Session-Sharedkey': sharedKey,
           'X-Docker-Expose-Session-Grpc-Method': [...methods],
         },
         // Send an empty body with a known length. With chunked encoding, Docker would read the final chunk as HTTP/2 data.
@@ -56,7 +60,7 @@ export const openSessionSocket = (
 interface DialOptions {
   readonly path: string
   readonly options: Readonly<Record<string, string | boolean>>
-  readonly file?: Readable
+  readonly file?: Readable | Buffer
   readonly authconfig?: { readonly base64: string }
 }
 

@@ -97,7 +97,7 @@ export async function buildVersion(
       },
     )
     const inputs = { context, dockerfile: 'Dockerfile', target, args: buildArgs, secrets }
-    const options = { ...inputs, image: uniqueTag, node: builder.hostname }
+    const options = { ...inputs, image: uniqueTag, node: builder.hostname, cacheKey: `app:${app}` }
     await buildDockerfile(engine, dockerfile, options, tools.logins, log, each).catch((error: unknown) => {
       throw withMissingArgHint(error, runtimeOnlyVariables)
     })

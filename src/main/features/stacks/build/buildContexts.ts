@@ -1,13 +1,10 @@
-// Reads the build contexts of a project from its folder, its commit or its uploaded files, and hashes them.
-import { createHash, type Hash } from 'node:crypto'
+// Reads the build contexts of a project from its folder, its commit or its uploaded files.
 import { readFile, stat } from 'node:fs/promises'
 import { dirname, posix, resolve } from 'node:path'
 import type { ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import { stableStringify } from '../../../../shared/util/json.ts'
-import { isCopiedBy, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
 import type { ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
@@ -23,7 +20,6 @@ import {
   withFile,
   type BuildContext,
 } from '../../images/index.ts'
-import { isCrlfScript } from '../files/crlfScripts.ts'
 
 export interface ContextOrigin {
   readonly source: StackSource
@@ -90,7 +86,7 @@ const createReader =
     if (dockerfile === ADDED_DOCKERFILE) {
       const text = build.inline ?? (await readText(path))
       if (text === undefined) throw notFoundError(`Dockerfile ${path}`)
-      context = withFile(context, { path: dockerfile, text, encoding: 'utf8' })
+      context = withFile(context, { path: dockerfile, text, encoding: 'utf8' }, true)
     }
     await readDockerfile(context, dockerfile)
     return { context: await applyIgnoreFile(context, dockerfile, ignoreText), dockerfile }
@@ -160,52 +156,3 @@ const notFoundError = (subject: string): AppError =>
   new AppError('input.invalid', `The ${subject} was not found.`, {
     hint: 'Check the path under “build”, and deploy the project from its folder or repository.',
   })
-
-export interface BuildDigest {
-  readonly hash: string
-  /** Found while hashing, so that the context is read only once. */
-  readonly crlfScripts: readonly string[]
-  /** By destination of `COPY`, a hash of the copied files. Null if they do not all come from the context. */
-  readonly copies: ReadonlyMap<string, string | null>
-}
-
-/**
- * Leaves out what differs between checkouts of the same files: times, the group's write permission, and `.git`.
- */
-export async function hashBuild(
-  { target, args, context: folder }: ResolvedBuild,
-  { context, dockerfile }: BuildInput,
-  signal: AbortSignal,
-): Promise<BuildDigest> {
-  const crlfScripts: string[] = []
-  const hash = createHash('sha256').update(stableStringify([dockerfile, target ?? '', args]))
-  const stages = readDockerfileStages(await readDockerfile(context, dockerfile), target, args)
-  const copies = [...Map.groupBy(stages?.copies ?? [], (each) => each.destination)].flatMap(
-    ([destination, all]) => {
-      const isKnown = all.every(({ sources }) => sources.length > 0 && !sources.join().includes('$'))
-      const sources = all.flatMap((each) => each.sources)
-      return destination === null
-        ? []
-        : { destination, sources, isKnown, hash: createHash('sha256').update(destination) }
-    },
-  )
-  for (const { path, mode, content } of context.entries.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
-    signal.throwIfAborted()
-    if (/(^|\/)\.git(\/|$)/.test(path)) continue
-    const matching = copies.filter(({ sources }) => sources.some((source) => isCopiedBy(source, path)))
-    const hashes = [hash, ...matching.map((each) => each.hash)]
-    for (const each of hashes) each.update(JSON.stringify([path, mode & 0o755, content]))
-    if (content.kind !== 'file') continue
-    let isFirstChunk = true
-    for await (const chunk of content.read()) {
-      if (isFirstChunk && isCrlfScript(path, chunk)) crlfScripts.push(posix.join(folder, path))
-      isFirstChunk = false
-      for (const each of hashes) each.update(chunk)
-    }
-  }
-  const finish = (each: Hash): string => each.digest('hex').slice(0, 12)
-  const byDestination = copies.map(
-    (each) => [each.destination, each.isKnown ? finish(each.hash) : null] as const,
-  )
-  return { hash: finish(hash), crlfScripts, copies: new Map(byDestination) }
-}

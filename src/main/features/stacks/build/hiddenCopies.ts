@@ -3,7 +3,7 @@ import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { folderLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import type { BuildDigest } from './buildContexts.ts'
+import type { BuildDigest } from './hashBuilds.ts'
 import type { NamedSpec } from './locateImages.ts'
 
 /** The image label with the hashes of the files that a build copied to its volumes' targets. */

@@ -8,6 +8,7 @@ import type { Step } from '../../../core/actions/steps.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { tagImage } from '../../../core/docker/api/images.ts'
+import { repositoryOf } from '../../../core/images/repoDigests.ts'
 import {
   buildDockerfile,
   buildOnNode,
@@ -16,7 +17,6 @@ import {
   type BuildFunction,
 } from '../../images/index.ts'
 import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
-import { hashBuild, withContexts } from './buildContexts.ts'
 import {
   describeLostTasks,
   listEligibleNodes,
@@ -25,6 +25,7 @@ import {
   type LocatedImage,
 } from './locateImages.ts'
 import { withPrefix } from './nameBuilds.ts'
+import { withPlannedInput } from './plannedInputs.ts'
 import type { PlannedBuild } from './planBuiltImages.ts'
 
 /** Nothing is copied unless every build succeeds. */
@@ -35,12 +36,11 @@ export function createImageSteps({ images, services }: PendingPlan, tools: Actio
 }
 
 function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: ActionTools): Step {
-  const { image, hash, settings, origin, node, pullsBases, labels } = planned
+  const { image, settings, node, pullsBases, labels } = planned
   const services = formatList(planned.services)
   const prefix = isOneOfSeveral ? `${planned.services[0]}: ` : ''
   const build: BuildFunction = (engine, tag, log, signal) =>
-    withContexts(origin, signal, async (read, readSecrets) => {
-      const input = await read(settings)
+    withPlannedInput(planned, signal, async (input, secrets) => {
       const { target, args, hidden, pull = false, noCache } = settings
       const options = {
         ...input,
@@ -50,16 +50,14 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
         labels,
         noCache,
         image: tag,
-        secrets: await readSecrets(settings),
+        secrets,
+        cacheKey: `${repositoryOf(image)}:${planned.services[0]}`,
+        advise: (text: string) => tools.addAdvice?.({ text }),
         node: node.hostname,
         pull: pull || pullsBases,
       }
       const text = await readDockerfile(input.context, input.dockerfile)
       await buildDockerfile(engine, text, options, tools.buildLogins, (line) => log(prefix + line), signal)
-      if ((await hashBuild(settings, await read(settings), signal)).hash !== hash)
-        throw new AppError('build.failed', 'Its files changed after the plan was made.', {
-          hint: 'Try again. If a program keeps writing to the build context, add those files to .dockerignore.',
-        })
     })
   return {
     id: image,

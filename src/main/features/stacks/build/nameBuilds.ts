@@ -14,7 +14,9 @@ import { keyOf, mapIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { imageName } from '../../images/index.ts'
-import { hashBuild, withContexts, type BuildDigest, type ContextOrigin } from './buildContexts.ts'
+import { withContexts, type ContextOrigin } from './buildContexts.ts'
+import { hashBuilds, type BuildDigest } from './hashBuilds.ts'
+import { keepInput } from './plannedInputs.ts'
 
 /** One image, which all services with the same inputs share. */
 export interface ImageBuild extends BuildDigest {
@@ -63,7 +65,7 @@ export async function nameBuilds(
   // The loader leaves out the builds of images that have a name.
   const all = (!rebuild && resolved) || resolveBuilds(withoutBuildNames(source))
   const settings = [...all].filter(([service]) => unbuilt.some((each) => each.service === service))
-  const hashes = await hashBuilds(settings, origin, signal)
+  const hashes = await readDigests(settings, origin, signal)
   const registry = record.choices[REGISTRY_CHOICE]?.text?.trim().replace(/\/$/, '') ?? ''
   const builds = new Map<string, ImageBuild>()
   for (const [index, [service, build]] of settings.entries()) {
@@ -77,7 +79,7 @@ export async function nameBuilds(
   return { source: images.toSource(), builds: [...builds.values()] }
 }
 
-async function hashBuilds(
+async function readDigests(
   builds: ReadonlyArray<readonly [service: string, settings: ResolvedBuild]>,
   origin: ContextOrigin,
   signal: AbortSignal,
@@ -87,13 +89,23 @@ async function hashBuilds(
   const hashes =
     hashesByCommit.get(key) ??
     (await withContexts(origin, signal, async (read) => {
-      const bySettings = new Map<string, BuildDigest>()
-      for (const [service, build] of builds) {
-        if (bySettings.has(stableStringify(build))) continue
-        const input = await read(build).catch((error: unknown) => {
+      const bySettings = new Map<string, BuildDigest | undefined>()
+      const byInput = Map.groupBy(builds, ([, each]) =>
+        stableStringify([each.context, each.dockerfile, each.inline]),
+      )
+      for (const [[service, first] = [], ...others] of byInput.values()) {
+        if (first === undefined) continue
+        const settings = [first, ...others.map(([, each]) => each)]
+        const distinct = [...new Map(settings.map((each) => [stableStringify(each), each])).values()]
+        try {
+          const input = await read(first)
+          const digests = await hashBuilds(distinct, input, signal)
+          for (const [index, each] of distinct.entries())
+            bySettings.set(stableStringify(each), digests[index])
+          if (origin.kind === 'folder') for (const each of distinct) keepInput(each, input)
+        } catch (error) {
           throw withPrefix(error, `${service} cannot be built.`)
-        })
-        bySettings.set(stableStringify(build), await hashBuild(build, input, signal))
+        }
       }
       return builds.flatMap(([, build]) => bySettings.get(stableStringify(build)) ?? [])
     }))
