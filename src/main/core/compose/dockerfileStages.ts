@@ -103,6 +103,11 @@ export function readDockerfileStages(
   }
 }
 
+/** As in BuildKit, a missing `Dockerfile` can be lowercase. */
+export const listDockerfileNames = (path: string): string[] => [
+  ...new Set([path, path.replace(/(?<=^|\/)Dockerfile$/, 'dockerfile')]),
+]
+
 /** Whether a source of `COPY` includes the file, whose path is relative to the build context. */
 export function isCopiedBy(source: string, file: string): boolean {
   const patterns = source.split('/').filter((part) => part !== '' && part !== '.')

@@ -7,7 +7,11 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
-import { isCopiedBy, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
+import {
+  isCopiedBy,
+  listDockerfileNames,
+  readDockerfileStages,
+} from '../../../core/compose/dockerfileStages.ts'
 import type { ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
@@ -78,8 +82,7 @@ const createReader =
       return bytes === null ? undefined : decodeTextFile(bytes)
     }
     const requested = posix.normalize(build.dockerfile)
-    // As in BuildKit, a missing `Dockerfile` can be lowercase, and its ignore file is read from beside it.
-    const lowercase = requested.replace(/(?<=^|\/)Dockerfile$/, 'dockerfile')
+    const [, lowercase = requested] = listDockerfileNames(requested)
     const isLowercase = (await readText(requested)) === undefined && (await readText(lowercase)) !== undefined
     const path = isLowercase ? lowercase : requested
     const ignoreText = build.inline === undefined ? await readText(`${requested}.dockerignore`) : undefined

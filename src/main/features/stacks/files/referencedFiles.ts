@@ -2,6 +2,7 @@
 import { posix } from 'node:path'
 import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
+import { listDockerfileNames } from '../../../core/compose/dockerfileStages.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
 import { getPath, isRecord, textOf } from '../../../../shared/util/json.ts'
 
@@ -72,7 +73,7 @@ export function findBuildFiles(root: Record<string, unknown>, expand: Expand): s
     if (!written) return []
     const build = isRecord(written) ? written : { context: written }
     const [context, dockerfile] = [textOf(build['context']), textOf(build['dockerfile']) || 'Dockerfile']
-    return [dockerfile, `${dockerfile}.dockerignore`, '.dockerignore']
+    return [...listDockerfileNames(dockerfile), `${dockerfile}.dockerignore`, '.dockerignore']
       .map((name) => posix.join(expand(context), expand(name)))
       .filter((path) => !/^[/~]|[$:\0]/.test(path))
   })

@@ -13,6 +13,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { getHeadCommit, getLatestCommit, listRecentCommits, listRefs } from '../../../core/git/queryGit.ts'
@@ -72,6 +73,15 @@ describe('importing a folder', () => {
     const text = shop['docker-compose.yml'].replace('image: nginx', 'image: [a{b]')
     const source = await readStackFolder(folderWith({ ...shop, 'docker-compose.yml': text }), signal)
     expect(paths(source)).toEqual(expect.arrayContaining(['web.env', 'conf/nested/x.conf']))
+  })
+
+  it('reads a lowercase dockerfile, which shows that a mount is code', async () => {
+    const text = 'services: { web: { build: ., volumes: [".:/app"] } }'
+    const source = await readStackFolder(
+      folderWith({ 'compose.yml': text, dockerfile: 'FROM x\nCOPY . /app' }),
+      signal,
+    )
+    expect(adaptStack(source, { stack: 'shop' }).adaptations.map(({ way }) => way)).toContain('out')
   })
 
   it('reads the mounts of a file with thousands of aliases', async () => {

@@ -4,7 +4,7 @@ import { BASE_IMAGE_LABEL } from '../../../../../shared/databases/baseImage.ts'
 import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import { ensureMap, seqIn } from '../../../../../shared/yaml/yamlNodes.ts'
 import { readDockerignore } from '../../dockerignore.ts'
-import { readDockerfileStages, type DockerfileStages } from '../../dockerfileStages.ts'
+import { listDockerfileNames, readDockerfileStages, type DockerfileStages } from '../../dockerfileStages.ts'
 import { readReferencedFile, toProjectPath } from '../referencedFiles.ts'
 import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { setAssignment } from './assignments.ts'
@@ -23,7 +23,9 @@ export function readStages(context: RuleContext): DockerfileStages | null {
   const expand = (text = '') => expandVariables(context, text)
   const text =
     build.inline === undefined
-      ? readReferencedFile(context, expandPath(context, posix.join(build.context, build.dockerfile)))
+      ? (listDockerfileNames(expandPath(context, posix.join(build.context, build.dockerfile)))
+          .map((path) => readReferencedFile(context, path))
+          .find((each) => each !== null) ?? null)
       : expand(build.inline)
   const args = build.args.flatMap((arg) => {
     const [name = '', value = context.stack.lookup(name)] = expand(arg).split(/=(.*)/s)

@@ -265,9 +265,8 @@ describe('a later deploy', () => {
 
   it('keeps the volume of an included file’s path, whose folder an earlier version left out', () => {
     const included = [web('./shop/notes:/app/notes')]
-    const mountsAfter = (deployed: StackSource) => translate(included, {}, { deployed }).mounts
-    expect(mountsAfter(asVersion03(first))).toEqual({ web: 'notes' })
-    expect(mountsAfter(first)).toEqual({ web: 'shop_notes' })
+    expect(translate(included, {}, { deployed: asVersion03(first) }).mounts).toEqual({ web: 'notes' })
+    expect(translate(included, {}, { deployed: first }).mounts).toEqual({ web: 'shop_notes' })
   })
 
   it('follows a new source or a new choice', () => {
