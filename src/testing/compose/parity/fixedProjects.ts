@@ -121,6 +121,10 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
       'compose.yaml': app('volumes_from: [api]', `  api: {image: api:1, volumes: ["one:/data"]}\n${VOLUMES}`),
     },
   },
+  'a later file repeats a placement preference': pair(
+    app('deploy: {placement: {preferences: [{spread: node.id}]}}'),
+    web('deploy: {placement: {preferences: [{spread: node.id}]}}'),
+  ),
   'a later file is empty': pair(app('user: a'), '{}\n'),
   '!reset names one entry of a list': pair(
     app('environment: [A=1, B=2]'),

@@ -227,9 +227,8 @@ const network = {
   name: ['edge', '"${FROM_FILE}"'],
   driver_opts: { 'com.docker.network.driver.mtu': ['1400', '"1300"'] },
 }
-const TOP_LEVEL: Readonly<Record<string, Shape>> = {
-  version: ['"3.9"', '"2.4"', '"3"'],
-  name: ['store', '"${FROM_FILE}"'],
+/** Both files can define these in any form. */
+const SHARED_OBJECTS: Readonly<Record<string, Readonly<Record<string, Shape>>>> = {
   networks: {
     front: { ...network, ipam: { config: listOf('{subnet: 10.5.0.0/24}') } },
     back: ['{external: true}', '{name: shared}', 'null'],
@@ -244,6 +243,11 @@ const TOP_LEVEL: Readonly<Record<string, Shape>> = {
     },
     cache: ['{external: true}', '{name: shared}', 'null'],
   },
+}
+const TOP_LEVEL: Readonly<Record<string, Shape>> = {
+  version: ['"3.9"', '"2.4"', '"3"'],
+  name: ['store', '"${FROM_FILE}"'],
+  ...SHARED_OBJECTS,
   secrets: { token: { file: ['./a.conf', './b.conf'], labels: { a: ['b', 'c'] } } },
   configs: {
     site: { file: ['./a.conf', './b.conf'], name: ['site-1'] },
@@ -327,10 +331,7 @@ export function generateProject(seed: number): ProjectFiles {
     section(
       kind,
       Object.entries(defaults).map(([key, fallback]) => {
-        const shape =
-          kind === 'networks' || kind === 'volumes'
-            ? Object.entries(objects[kind] ?? {}).find(([each]) => each === key)?.[1]
-            : undefined
+        const shape = SHARED_OBJECTS[kind]?.[key]
         return `${key}: ${shape && chance(0.6) ? generate(random, shape) : fallback}`
       }),
     ),

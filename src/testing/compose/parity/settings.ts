@@ -54,8 +54,9 @@ function normalizeService(service: Fields): Fields {
   const byTarget = (key: string, folder: string) =>
     mapValues(
       keyBy(service[key], (use) => posix.resolve(folder, textOf(use['target'] ?? use['source']))),
-      ({ target: _, mode, ...use }) => ({
+      ({ mode, ...use }) => ({
         ...use,
+        target: undefined,
         mode: typeof mode === 'string' ? parseInt(mode, 8) : mode,
       }),
     )
@@ -74,14 +75,17 @@ function normalizeService(service: Fields): Fields {
         ({ published, target, protocol }) =>
           `${JSON.stringify(published || 0).replaceAll('"', '')}:${Number(target)}/${textOf(protocol) || 'tcp'}`,
       ),
-      ({ target: _, published: _published, protocol: _protocol, mode, ...port }) => ({
+      ({ mode, ...port }) => ({
         ...port,
+        target: undefined,
+        published: undefined,
+        protocol: undefined,
         mode: mode || 'ingress',
       }),
     ),
     volumes: mapValues(
       keyBy(service['volumes'], ({ target }) => posix.join(textOf(target), '.')),
-      ({ target: _, ...mount }) => mount,
+      (mount) => ({ ...mount, target: undefined }),
     ),
     networks: mapValues(service['networks'], (use) => ({
       ...use,
@@ -192,12 +196,13 @@ export function listStackSettings({ source, stack, root }: LoadedProject, file: 
     relative(root, source.origin?.folder ?? '').replaceAll('\\', '/'),
   )
   const builds = readProjectRecord(source)?.builds ?? {}
-  const services = file.services.map(({ name, ignored: _, ...service }) => {
+  const services = file.services.map(({ name, ...service }) => {
     const { [AFTER_LABEL]: after = '', ...labels } = service.deploy?.labels ?? {}
     const build = builds[name]
     const args = build?.args.map((arg) => expand(arg).split(/=(.*)/s)) ?? []
     const fields = {
       ...service,
+      ignored: undefined,
       networks: Object.keys(service.networks ?? {}).length > 0 ? service.networks : { default: null },
       deploy: { ...service.deploy, labels },
       depends_on: Object.fromEntries(

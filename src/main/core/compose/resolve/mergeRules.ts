@@ -117,6 +117,8 @@ function identify({ expand }: Expander, item: unknown, path: string): string[] {
     case 'services.*.env_file':
     case 'services.*.label_file':
       return [read('path')]
+    case 'services.*.deploy.placement.preferences':
+      return [read('spread')]
     case 'services.*.volumes':
     case 'services.*.devices': {
       const [source = '', target = source] = isMap(item) ? [read('target')] : splitMount(read(''))

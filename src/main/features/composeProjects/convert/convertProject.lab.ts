@@ -147,7 +147,7 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
   })
 
   it('keeps the running variables and a stopped dependency', async () => {
-    await sh(`mkdir -p /opt/wiki/env; cd /opt/wiki; echo A=one >env/prod; echo 'C="three"' >env/web
+    await sh(`mkdir -p /opt/wiki/env; cd /opt/wiki; echo A=one >env/prod; printf 'C="three"\\nE="{{ year }}\\n/{{ title }}"\\n' >env/web
       echo 'services: { web: { env_file: env/web } }' >env/more.yml`)
     const command = 'B=two docker compose --env-file env/prod -f compose.yaml -f env/more.yml'
     const mail = `  mail: { image: ${IMAGE}, stop_grace_period: 1s }`
@@ -157,8 +157,8 @@ describe.skipIf(!canStartLab)('converting a Compose project', () => {
     const planned = await plan('wiki')
     expect(planned.problems).toEqual([])
     await succeed(deploy(planned))
-    expect(await sh(`docker exec $(docker ps -qf name=wiki_web) sh -c 'echo $A $B $C $D'`)).toBe(
-      'one two three /opt/wiki',
+    expect(await sh(`docker exec $(docker ps -qf name=wiki_web) sh -c 'echo $A $B $C $D $E'`)).toBe(
+      'one two three /opt/wiki {{ year }} /{{ title }}',
     )
     expect(await sh('docker ps -qf name=mail')).toBe('')
   })

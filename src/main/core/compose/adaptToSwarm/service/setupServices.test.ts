@@ -42,7 +42,7 @@ it.each([
   ['image: app', 'command: --upstream job:8000'],
   ['image: app, container_name: php', 'volumes: ["./site.conf:/site.conf:ro"]'],
   ['image: app, networks: {default: {aliases: [a, php]}}', 'volumes: ["./site.conf:/site.conf:ro"]'],
-])('keeps a server running without a question: %s %s', (keys, other = undefined) => {
+])('keeps a server running without a question: %s %s', (keys, other = 'user: app') => {
   const files = project(keys, other)
   expect(policyOf(files)).toBe('any')
   expect(translateFiles(files).adaptations.find(({ id }) => id === ID)).toMatchObject({ effect: 'changed' })

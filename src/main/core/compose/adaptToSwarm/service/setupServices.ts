@@ -9,6 +9,7 @@ import {
   plainScalar,
   setKey,
   textIn,
+  textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
@@ -83,7 +84,9 @@ function isServer(context: RuleContext): boolean {
 /** True if another service or a file uses one of its names as a host, as in `fastcgi_pass php:9000` or `HOST=php`. */
 function isAddressed(context: RuleContext): boolean {
   const { node, service, stack } = context
-  const aliases = networksOf(node).map((name) => plainOf(valueOf(mapIn(node, 'networks', name), 'aliases')))
+  const aliases = networksOf(node).flatMap((name) =>
+    textsOf(valueOf(mapIn(node, 'networks', name), 'aliases')),
+  )
   const names = new Set(
     expandVariables(context, [service, textIn(node, 'container_name'), aliases].join()).split(','),
   )
