@@ -1,6 +1,6 @@
 // Times `swarmdeck up` as a whole process, on three nodes. After a one-line change, it is compared with
 // `docker compose build`, `push` and `docker stack deploy --detach=false`. Without a change, it is compared with
-// `swarmdeck plan` of the same stack.
+// `swarmdeck plan` of the same stack. `largeContext.ts` adds a large project over a slow link.
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -11,6 +11,7 @@ import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { compareRuns } from './helpers/compareRuns.ts'
 import { findLab } from './helpers/findLab.ts'
 import { createLabDocker } from './helpers/labDocker.ts'
+import { measureLargeContext } from './helpers/largeContext.ts'
 import { formatTable } from './helpers/stats.ts'
 
 const execute = promisify(execFile)
@@ -31,7 +32,8 @@ const compose = (port: number): string => `services:
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
   const lab = await findLab()
-  const { home, close } = createLabDocker(lab)
+  const labDocker = createLabDocker(lab)
+  const { home, close } = labDocker
   const onNode1 = (script: string, ...args: string[]) =>
     execute(LAB, ['exec', 'node1', 'sh', '-ec', script, 'sh', ...args], {
       env: { ...process.env, LAB: lab.folder },
@@ -80,15 +82,17 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
       () => swarmdeck('up'),
       () => swarmdeck('plan', '-c', 'stack.yml', 'benchdocker'),
     ])
+    const large = await measureLargeContext(lab, labDocker, rounds)
     const text = [
       '# swarmdeck up',
       '',
       `\`npm run bench -- up --rounds ${rounds}\`. Medians for one built service with a 100 MB base image and a task on each of three nodes.`,
       'Swarmdeck connects over SSH and uses no registry. The Docker commands run on the manager itself, with a registry on the same network.',
+      'The large context has 300 MB in 35,000 files. Both commands build it on the manager, over a link with a 100 ms round trip, 50 Mbit/s down and 10 up.',
       `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
       '',
       formatTable(
-        ['`swarmdeck up`', 'Baseline', 'Swarmdeck time', 'Baseline time', 'Ratio'],
+        ['`swarmdeck up`', 'Baseline', 'Swarmdeck', 'Baseline’s result', 'Ratio'],
         [
           [
             'After a one-line change',
@@ -96,6 +100,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
             ...changed,
           ],
           ['Without changes', '`swarmdeck plan`', ...unchanged],
+          ...large,
         ],
       ),
       '',
@@ -103,7 +108,7 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     console.log(text)
     writeFileSync(join(import.meta.dirname, 'results/up.md'), text)
   } finally {
-    await onNode1('docker stack rm benchup benchdocker').catch(() => {})
+    await onNode1('docker stack rm benchup benchdocker benchlarge').catch(() => {})
     close()
     lab.down()
   }

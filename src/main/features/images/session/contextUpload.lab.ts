@@ -1,5 +1,5 @@
 // Sends build contexts to a real BuildKit over SSH, and reads the files in the built images.
-import { chmodSync, mkdirSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, rmSync, symlinkSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { dockerOn } from '../../../../testing/lab/labApp.ts'
