@@ -3,14 +3,18 @@ import type { ActionOf } from '../../shared/actions/index.ts'
 import { keepsOldFiles } from '../../shared/compose/planSummary.ts'
 import { AppError } from '../../shared/errors.ts'
 import { isBeforeTurn, isPlanChanged } from '../../shared/state/deployTurn.ts'
-import type { Operation, OperationStep } from '../../shared/state/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
+import { getLinks } from '../../shared/state/legacyText.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
+import { toProjectNames } from './formatProjectPlan.ts'
+import { findLiveRevision } from './history.ts'
 import { canConfirm, showPlan } from './plan.ts'
+import { createProgressPrinter } from './progressPrinter.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
-import { getLinks } from '../../shared/state/legacyText.ts'
+import { withStatus } from './withStatus.ts'
 
 type Result = NonNullable<Report['deploy']>
 
@@ -22,7 +26,7 @@ interface Request {
 
 /** `planChanged` means that nothing was applied, and that a new plan needs a review. */
 type Attempt =
-  | { readonly kind: 'ended'; readonly result: Result }
+  | { readonly kind: 'ended'; readonly result: Result; readonly links: string | undefined }
   | { readonly kind: 'planChanged'; readonly message: string; readonly isBuilt: boolean }
 
 /** Returns the exit code. */
@@ -36,7 +40,7 @@ export async function deploy(
   const plan = await createPlan(isBuilt)
   showPlan(session, plan, report)
   const attempt = await applyPlan(session, plan, request)
-  if (attempt.kind === 'ended') return showResult(session, plan, attempt.result, report)
+  if (attempt.kind === 'ended') return showResult(session, plan, attempt, report)
   session.terminal.err({ text: `${attempt.message} Review the new plan.`, color: 'yellow' })
   return deploy(session, createPlan, report, { ...request, requested: undefined }, isBuilt || attempt.isBuilt)
 }
@@ -68,31 +72,21 @@ async function applyPlan(
         acceptOutage: options.yes,
       },
     })
-    // The log starts with the status, followed by warnings, such as a revision that could not be shared.
-    printNewWarnings(
-      session,
-      plan,
-      started.log.slice(1).map(({ text }) => text),
-    )
     isBuilt = plan.builds !== undefined
-    if (isBuilt) await waitForBuild(session, started)
-    return { kind: 'ended', result: await waitForDeploy(session, plan, started) }
+    const printer = createProgressPrinter(session, plan, started)
+    const ending = waitForDeploy(session, plan, started, printer.update)
+    const result = await withStatus(session, printer.describe, ending)
+    return { kind: 'ended', result, links: getLinks(printer.getOperation()) }
   } catch (error) {
     if (!(error instanceof AppError && isPlanChanged(error.toData()) && canConfirm(session))) throw error
     return { kind: 'planChanged', message: error.message, isBuilt }
   }
 }
 
-function printNewWarnings({ terminal }: Session, plan: StackPlan, warnings: readonly string[]): void {
-  for (const text of warnings)
-    if (!plan.findings.some(({ message }) => text.includes(message)))
-      terminal.err({ text: `Warning: ${text}`, color: 'yellow' })
-}
-
 async function showResult(
   session: Session,
   plan: StackPlan,
-  result: Result,
+  { result, links }: Attempt & { kind: 'ended' },
   report: Report,
 ): Promise<number> {
   const { options, terminal } = session
@@ -100,13 +94,23 @@ async function showResult(
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {
     if (options.quiet) return 0
+    if (options.verb === 'up' && result.state === 'converged') {
+      const live = await findLiveRevision(session)
+      const summary = `${live ? `Revision ${live.number}` : stack} is live${links?.replace(/^Open/, ' at') ?? ''}`
+      // The first sentence only sums up the steps. The next can say that a site could not be checked.
+      const text = [summary, ...result.detail.split('. ').slice(1)].join('. ')
+      terminal.out('', { text: toProjectNames(text, plan), color: 'green' })
+      return 0
+    }
+    if (links !== undefined) terminal.err(links)
     terminal.out({ text: `${stack}: ${result.detail}.`, color: 'green' })
     terminal.err(...plan.findings.filter(keepsOldFiles).map(formatFinding))
     return 0
   }
   const outcome =
     result.state === 'timedOut' ? 'timed out' : result.state === 'stopped' ? 'was interrupted' : 'failed'
-  terminal.err({ text: `Error: The deploy of ${stack} ${outcome}. ${result.detail}`, color: 'red' })
+  const detail = options.verb === 'up' ? toProjectNames(result.detail, plan) : result.detail
+  terminal.err({ text: `Error: The deploy of ${stack} ${outcome}. ${detail}`, color: 'red' })
   // A deploy that was still waiting for its turn has changed nothing, and any failed tasks are not its own.
   if (isBeforeTurn(result)) return 1
   if (outcome !== 'failed')
@@ -141,51 +145,18 @@ async function confirmPlan(session: Session, plan: StackPlan, question: string):
   return (await terminal.confirm?.(question)) === true
 }
 
-/** Prints the build's output. `--timeout` does not apply, because a build has its own limit. */
-async function waitForBuild({ client, options, terminal }: Session, started: Operation): Promise<void> {
-  const stop = (): void => void client.actions.detach({ operationId: started.id }).catch(() => {})
-  if (terminal.interrupt.aborted) stop()
-  terminal.interrupt.addEventListener('abort', stop, { once: true })
-  let [operation, last] = [started, started.log.at(-1)]
-  for await (const { operations } of client.actions.watch(undefined)) {
-    operation = operations.find(({ id }) => id === started.id) ?? operation
-    const { log, steps, state } = operation
-    // The log holds only the newest lines, and can already have those of the next steps.
-    const lines = log.slice(log.findLastIndex(({ at, text }) => at === last?.at && text === last.text) + 1)
-    const next = steps.find(({ facts }) => !facts?.isBuild)
-    const end = lines.findIndex(({ text }) => text.startsWith(`${next?.title}:`))
-    if (!options.quiet) terminal.err(...lines.slice(0, end < 0 ? undefined : end).map(({ text }) => text))
-    last = log.at(-1)
-    if (state !== 'running' || (next !== undefined && next.state !== 'waiting')) break
-  }
-  terminal.interrupt.removeEventListener('abort', stop)
-  if (operation.state === 'stopped' && isBeforeTurn(operation))
-    throw new AppError('cancelled', 'The build was stopped.')
-}
-
-async function waitForDeploy(session: Session, plan: StackPlan, started: Operation): Promise<Result> {
+async function waitForDeploy(
+  session: Session,
+  plan: StackPlan,
+  started: Operation,
+  onUpdate: (operation: Operation) => void,
+): Promise<Result> {
   const { client, options, terminal } = session
-  const deadline = session.startDeadline()
   let operation = started
-  const printed = new Map<string, string>()
-  const printStep = ({ title, state, detail, facts }: OperationStep, index: number): void => {
-    const text = state === 'done' ? detail || 'Done' : detail
-    // Ignore the seconds when looking for repeated lines. Otherwise a countdown would print a line per second.
-    const key = text.replaceAll(/\d+ s\b/g, '')
-    if (text === '' || printed.get(title) === key) return
-    // The build has printed its output. The steps between it and the deploy matter only if they have to wait.
-    const isRoutine =
-      index <= operation.steps.findIndex((each) => each.facts?.isReplan) && !printed.has(title)
-    printed.set(title, key)
-    if (plan.builds !== undefined && isRoutine && state !== 'running')
-      printNewWarnings(session, plan, facts?.warnings ?? [])
-    else if (!options.quiet)
-      terminal.err({ text: `${title}: ${text}`, color: state === 'failed' ? 'red' : undefined })
-  }
   const watchUntil = async (isDone: () => boolean, callOptions: { signal?: AbortSignal }): Promise<void> => {
     for await (const { operations } of client.actions.watch(undefined, callOptions)) {
       operation = operations.find(({ id }) => id === started.id) ?? operation
-      operation.steps.forEach(printStep)
+      onUpdate(operation)
       if (operation.state !== 'running' || isDone()) return
     }
   }
@@ -194,6 +165,16 @@ async function waitForDeploy(session: Session, plan: StackPlan, started: Operati
     operation.steps.length > 0 &&
     operation.steps.every(({ state, accepted }) => state === 'done' || accepted === true)
 
+  // `--timeout` does not apply to a build, which has its own limit.
+  const isBuilding = () =>
+    plan.builds !== undefined &&
+    (operation.steps.find(({ facts }) => !facts?.isBuild)?.state ?? 'waiting') === 'waiting'
+  if (isBuilding())
+    await watchUntil(() => !isBuilding(), { signal: terminal.interrupt }).catch((error: unknown) => {
+      if (!terminal.interrupt.aborted) throw error
+    })
+  const isBuildStopped = isBuilding() && terminal.interrupt.aborted
+  const deadline = session.startDeadline()
   await watchUntil(canDetach, { signal: deadline }).catch((error: unknown) => {
     if (!deadline.aborted) throw error
   })
@@ -207,8 +188,7 @@ async function waitForDeploy(session: Session, plan: StackPlan, started: Operati
   }
   const { state, steps, error } = operation
   if (error !== null && isBeforeTurn(operation)) throw AppError.fromData(error)
-  const links = getLinks(operation)
-  if (links !== undefined && !options.quiet) terminal.err(links)
+  if (isBuildStopped && isBeforeTurn(operation)) throw new AppError('cancelled', 'The build was stopped.')
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
   if (state !== 'stopped') return { state, steps, detail }
   if (wasAccepted && canDetach())

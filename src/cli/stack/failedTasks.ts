@@ -6,17 +6,19 @@ import type { Session } from './session.ts'
 import { isStepOfService } from '../../shared/state/legacyText.ts'
 
 const LOG_LINES = 20
+const UP_LOG_LINES = 1000
 const MAX_SERVICES = 10
 const READ_TIMEOUT_MS = 15_000
 
 /** Never throws, because a missing log must not hide the result of the deploy. */
 export async function readFailedTasks(
-  { client, connectionId, terminal }: Session,
+  { client, connectionId, options, terminal }: Session,
   plan: StackPlan,
   { steps }: NonNullable<Report['deploy']>,
 ): Promise<FailedTask[]> {
   const timeout = AbortSignal.timeout(READ_TIMEOUT_MS)
   const callOptions = { signal: AbortSignal.any([terminal.interrupt, timeout]) }
+  const tail = options.verb === 'up' ? UP_LOG_LINES : LOG_LINES
   const failedTasks: FailedTask[] = []
   try {
     const { members } = await client.stacks.get({ connectionId, stack: plan.stack }, callOptions)
@@ -42,7 +44,7 @@ export async function readFailedTasks(
       })
       if (task.containerId === null) continue
       for await (const item of client.logs.read(
-        { connectionId, target: { kind: 'task', id: task.id }, tail: LOG_LINES },
+        { connectionId, target: { kind: 'task', id: task.id }, tail },
         callOptions,
       )) {
         if (item.kind === 'lines') log.push(...item.lines.map(({ text }) => text))

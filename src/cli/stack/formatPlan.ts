@@ -15,24 +15,25 @@ const severityColors = { error: 'red', warning: 'yellow', note: undefined } as c
 export const hasChanges = ({ items, builds }: StackPlan): boolean =>
   builds !== undefined || items.some(({ kind, verb }) => kind !== 'volume' && verb !== 'leave')
 
-export function formatPlan(plan: StackPlan, address: string): (Line | string)[] {
+export function formatPlan(plan: StackPlan): (Line | string)[] {
   const count = (...verbs: PlanItem['verb'][]) => plan.items.filter(({ verb }) => verbs.includes(verb)).length
-  const title = `Stack ${plan.stack} on ${address}`
-  if (!hasChanges(plan)) return plan.blocked ? [title] : [title, 'No changes.']
+  if (!hasChanges(plan)) return plan.blocked ? [] : ['No changes.']
   return [
-    title,
     '',
-    ...(plan.builds ?? []).map(({ services, node }): Line => ({
-      text: `+ image for ${services.join(', ')}  # Will be built on ${node}`,
-      color: 'green',
-    })),
+    ...formatBuilds(plan),
     ...plan.items.flatMap(formatItem),
     '',
     `Plan: ${count('create')} to create, ${count('update', 'replace')} to update, ${count('remove')} to remove, ${count('leave')} unchanged.`,
   ]
 }
 
-function formatItem({ verb, kind, name, note, fields }: PlanItem): Line[] {
+export const formatBuilds = ({ builds = [] }: StackPlan): Line[] =>
+  builds.map(({ services, node }) => ({
+    text: `+ image for ${services.join(', ')}  # Will be built on ${node}`,
+    color: 'green',
+  }))
+
+export function formatItem({ verb, kind, name, note, fields }: PlanItem): Line[] {
   if (verb === 'leave') return []
   const [mark, color] = marks[verb]
   return [{ text: `${mark} ${kind} ${name}${note ? `  # ${note}` : ''}`, color }, ...fields.map(formatField)]

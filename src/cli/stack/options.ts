@@ -1,6 +1,6 @@
 // Parses the options of the stack commands, in the syntax of the Docker CLI.
 import { parseArgs } from 'node:util'
-import type { z } from 'zod'
+import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
 import { resolveImage, stackName } from '../../shared/model/swarm/stack.ts'
@@ -51,6 +51,7 @@ const projectFlags: readonly Flag[] = [
   { name: 'registry', value: 'PREFIX', help: 'push built images to a registry, or none' },
   { name: 'build', help: 'no effect: changed images are always built' },
   { name: 'rebuild', help: 'build all images again, with fresh base images' },
+  { name: 'progress', value: 'MODE', help: 'auto (default), plain for all output, or quiet' },
   { name: 'adopt', help: 'take over a stack that was not deployed from a folder' },
   ...planFlags,
 ]
@@ -76,6 +77,7 @@ const operandsByVerb: Record<StackVerb, string> = {
   status: '[STACK]',
 }
 const MAX_TIMEOUT_MS = 24 * 60 * 60_000
+const progressMode = z.enum(['auto', 'tty', 'plain', 'quiet'], 'Use auto, tty, plain or quiet.')
 const TRUE_PATTERN = /^(1|t|true)$/i
 
 export const formatUsage = (verb: StackVerb): string =>
@@ -170,6 +172,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     throw invalid('--data and --key-file require --cluster.')
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
+  const progress = parse('--progress', progressMode, lastValue('progress') ?? 'auto')
   return {
     verb,
     /** If empty, `status` reports on the whole swarm, and `up` uses the project's name. */
@@ -203,6 +206,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     exitCode: isOn('exit-code'),
     yes: isOn('yes'),
     detach: isOn('detach'),
-    quiet: isOn('quiet'),
+    quiet: isOn('quiet') || progress === 'quiet',
+    /** If true, the plan and the progress have one line per change. */
+    isBrief: verb === 'up' && (progress !== 'plain' || isOn('quiet')) && !isOn('dry-run'),
   }
 }

@@ -3,6 +3,7 @@ import { AppError } from '../../shared/errors.ts'
 import { normalizeRegistry } from '../../shared/model/containers/registry.ts'
 import type { StackPlan, StackRevision, StackSource } from '../../shared/model/swarm/stack.ts'
 import { formatPlan, formatWarnings, hasChanges } from './formatPlan.ts'
+import { formatProjectPlan, withoutSeenNotes } from './formatProjectPlan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
@@ -53,8 +54,15 @@ export function showPlan(session: Session, plan: StackPlan, report: Report): voi
     dataRisks: plan.dataRisks ?? [],
     outageRisks: plan.outageRisks ?? [],
   }
-  if (!options.quiet || canConfirm(session)) terminal.out(...formatPlan(plan, session.address))
-  terminal.err(...formatWarnings(plan))
+  const isUp = options.verb === 'up'
+  if (options.isBrief) terminal.err(...formatWarnings(withoutSeenNotes(plan, session.seenNotes)))
+  if (!options.quiet || canConfirm(session))
+    terminal.out(
+      ...(isUp
+        ? formatProjectPlan(plan, options.isBrief)
+        : [`Stack ${plan.stack} on ${session.address}`, ...formatPlan(plan)]),
+    )
+  if (!options.isBrief) terminal.err(...formatWarnings(plan))
   if (plan.blocked)
     throw new AppError('stack.blocked', `${plan.stack} cannot be deployed, because its plan has errors.`, {
       hint: 'Nothing was changed.',

@@ -88,7 +88,7 @@ configs:
     })
     const listRuns = async () => (await sh('sort /srv/runs/log')).split('\n')
     await sh('mkdir /srv/runs')
-    expect(await run('up')).toContain('--choose services.seed.deploy.restart_policy=keep')
+    expect(await run('up --progress plain')).toContain('--choose services.seed.deploy.restart_policy=keep')
     await eventually(async () => expect(await sh('docker service ps setup_seed')).toContain('Complete'))
     expect(await run('up')).toContain('No changes')
 

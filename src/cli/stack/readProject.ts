@@ -20,6 +20,7 @@ import type { Terminal } from './terminal.ts'
 
 export interface Project {
   readonly stack: string
+  readonly folder: string
   /** Its `env` has all of the shell's variables, because only the translated files show which are used. */
   readonly source: StackSource
   /** Includes the override file if it was named, and not merely found. */
@@ -60,7 +61,7 @@ export async function readProject(options: Options, terminal: Terminal): Promise
     throw new AppError('input.invalid', 'The project’s name is not a valid stack name.', {
       hint: 'Pass a name with -p.',
     })
-  return { stack, source, choices }
+  return { stack, folder, source, choices }
 }
 
 function nameStack(source: StackSource, folder: string): string | undefined {

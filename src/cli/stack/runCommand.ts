@@ -27,10 +27,12 @@ export async function runCommand(
   } catch (error) {
     report.error = withTerminalHints(asAppError(error, verb).toData())
     const isInterrupted = terminal.interrupt.aborted && report.error.code === 'cancelled'
+    // A failed build has printed its output already.
+    const hint = verb === 'up' ? report.error.hint.replace(/ ?Last output: .*/s, '') : report.error.hint
     terminal.err(
       isInterrupted
         ? 'Interrupted. Nothing was changed.'
-        : formatFinding({ ...report.error, severity: 'error', place: null }),
+        : formatFinding({ ...report.error, hint, severity: 'error', place: null }),
     )
   }
   if (isJson) terminal.out(JSON.stringify({ ok: code !== 1, ...report }, null, 2))

@@ -6,11 +6,12 @@ import { stopWatchingParent } from '../../main/core/platform/endWithParent.mjs'
 import { abortable } from '../../shared/rpc/flowControl.ts'
 import type { StackVerb } from '../arguments.ts'
 import { runCommand } from './runCommand.ts'
-import { createPrinter } from './terminal.ts'
+import { createPrinter, createStatusLine } from './terminal.ts'
 
 export async function runInProcess(verb: StackVerb, args: readonly string[]): Promise<void> {
   const { env, stdin, stdout, stderr } = process
-  const err = createPrinter(stderr, env)
+  const showStatus = createStatusLine(stderr, env)
+  const err = createPrinter(stderr, env, showStatus)
   const interrupt = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.on(signal, () => {
@@ -39,8 +40,9 @@ export async function runInProcess(verb: StackVerb, args: readonly string[]): Pr
     env,
     homeDir: homedir(),
     cwd: process.cwd(),
-    out: createPrinter(stdout, env),
+    out: createPrinter(stdout, env, showStatus),
     err,
+    showStatus,
     readStdin: () => abortable(buffer(stdin), interrupt.signal),
     confirm: stdin.isTTY && stderr.isTTY ? confirm : null,
     interrupt: interrupt.signal,

@@ -26,6 +26,8 @@ export interface Session {
   readonly address: string
   readonly options: Options
   readonly terminal: Terminal
+  /** The notes of the project's last revision. */
+  readonly seenNotes?: readonly string[] | undefined
   /** Returns a signal that aborts after `--timeout`, or on Ctrl+C. */
   readonly startDeadline: () => AbortSignal
 }

@@ -11,6 +11,8 @@ export interface Terminal {
   readonly cwd: string
   readonly out: Print
   readonly err: Print
+  /** Shows a line until the next output replaces it. Undefined if standard error is not a terminal. */
+  readonly showStatus?: ((text: string) => void) | undefined
   readonly readStdin: () => Promise<Uint8Array>
   /** Asks a yes-or-no question. Null if the terminal is not interactive. */
   readonly confirm: ((question: string) => Promise<boolean>) | null
@@ -20,16 +22,37 @@ export interface Terminal {
 
 const COLOR_CODES = { red: 31, green: 32, yellow: 33 }
 
+/** Strips control characters, so that labels and logs from the cluster cannot inject terminal escape codes. */
+const sanitize = (text: string): string => text.replaceAll(/\p{Cc}\[[\d;]*m|[^\P{Cc}\n\t]/gu, '')
+
+/** Returns `Terminal.showStatus`. An empty text erases the line. */
+export function createStatusLine(
+  stream: { readonly isTTY?: boolean; readonly columns?: number; write(text: string): unknown },
+  env: Terminal['env'],
+): Terminal['showStatus'] {
+  if (stream.isTTY !== true || env['TERM'] === 'dumb') return undefined
+  let shown = ''
+  return (text) => {
+    const line = sanitize(text)
+      .replaceAll(/\s/g, ' ')
+      .slice(0, (stream.columns || 80) - 1)
+    // Wrapping is turned off meanwhile, because a character can be two columns wide.
+    if (line !== shown) stream.write(`\r\u001B[K\u001B[?7l${line}\u001B[?7h`)
+    shown = line
+  }
+}
+
 export function createPrinter(
   stream: { readonly isTTY?: boolean; write(text: string): unknown },
   env: Terminal['env'],
+  showStatus?: Terminal['showStatus'],
 ): Print {
   const hasColor = stream.isTTY === true && !env['NO_COLOR'] && env['TERM'] !== 'dumb'
   return (...lines) => {
     for (const line of lines) {
       const { text, color }: Line = typeof line === 'string' ? { text: line } : line
-      // Strip control characters, so that labels and logs from the cluster cannot inject terminal escape codes.
-      const safe = text.replaceAll(/\p{Cc}\[[\d;]*m|[^\P{Cc}\n\t]/gu, '')
+      showStatus?.('')
+      const safe = sanitize(text)
       stream.write(hasColor && color ? `\u001B[${COLOR_CODES[color]}m${safe}\u001B[0m\n` : `${safe}\n`)
     }
   }

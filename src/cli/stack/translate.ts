@@ -40,8 +40,13 @@ export async function translate(
   )
   const { file, problems: loaded } = loadStack(source)
   const hasErrors = loaded.some(({ severity }) => severity === 'error')
-  if (unknown || hasErrors || (!options.quiet && (isNew || options.dryRun)))
+  if (unknown || hasErrors || (!options.quiet && !options.isBrief))
     terminal.err(...report.choices.map(formatChoice))
+  else if (isNew && !options.quiet && report.choices.length > 0)
+    terminal.err(
+      ...report.choices.map((each) => formatChoice({ ...each, ways: [] })),
+      '  To see the other options, pass --dry-run.',
+    )
   if (unknown)
     throw new AppError(
       'input.invalid',

@@ -148,6 +148,21 @@ test('takes over a stack of another origin only with --adopt', async () => {
   expect(await project.plan()).toMatchObject({ ok: true, changes: false })
 })
 
+test('prints results only for up, and keeps the form of deploy, rollback and --detach', async () => {
+  const { name, run, write } = create({ 'compose.yaml': web() })
+  const deploy = `deploy -c compose.yaml ${name}`
+  await run(deploy)
+  for (const line of [deploy, `rollback ${name}`]) {
+    const { out, err } = await run(line, { env: { TAG: '2' } })
+    expect(out).toMatch(
+      /^Stack \S+ on .*\n\n~ service \S+_web .*\n {4}~ image: .*\n\nPlan: .*\n\S+: The service is up to date.\n$/m,
+    )
+    expect(err).toMatch(/^(Update \S+_web: .*\n)+$/)
+  }
+  write({ '.env': 'TAG=3' })
+  expect((await run('up --adopt --detach')).out).toContain(`${name}: Docker accepted the changes`)
+})
+
 test('pins a service to the node with its data, and keeps that pin', async () => {
   const project = create({ 'compose.yaml': web('    volumes: [data:/data]\nvolumes: { data: {} }\n') })
   expect((await project.run('up')).out).toContain('node.hostname')

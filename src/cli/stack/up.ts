@@ -1,35 +1,47 @@
 // Resolves the Compose project in the current folder, translates it, and plans it. One operation builds and deploys it.
+import { getHeadCommit } from '../../main/core/git/queryGit.ts'
 import { parseBuiltImage } from '../../shared/apps/localImages.ts'
-import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
+import { readProjectRecord, type ProjectRecord } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
-import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
+import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { deploy } from './deploy.ts'
 import type { Options } from './options.ts'
-import { planFiles, showPlan } from './plan.ts'
+import { canConfirm, planFiles, showPlan } from './plan.ts'
 import { readProject } from './readProject.ts'
 import type { Report } from './report.ts'
 import { withSession, type Session } from './session.ts'
 import type { Terminal } from './terminal.ts'
 import { translate } from './translate.ts'
+import { withStatus } from './withStatus.ts'
 
 /** Returns the exit code. */
 export async function up(options: Options, terminal: Terminal, report: Report): Promise<number> {
   const at = new Date().toISOString()
   const project = await readProject(options, terminal)
   return withSession({ ...options, stack: project.stack }, terminal, async (session) => {
-    const { client, connectionId, startDeadline } = session
-    const [newest] = await client.stacks.revisions(
-      { connectionId, stack: project.stack },
-      { signal: startDeadline() },
-    )
-    const isNew = await checkOrigin(session, newest)
+    const { client, connectionId, address, startDeadline } = session
+    const target = { connectionId, stack: project.stack }
+    const revisions = client.stacks.revisions(target, { signal: startDeadline() })
+    const [[newest], head] = await Promise.all([
+      withStatus(session, () => `Connecting to ${address}`, revisions),
+      getHeadCommit(project.folder, terminal, terminal.interrupt).catch(() => null),
+    ])
+    const commit = head === null ? '' : `: ${head.commit.slice(0, 7)} ${head.subject}`
+    if (!options.quiet || canConfirm(session)) terminal.out(`${project.stack} on ${address}${commit}`)
+    const stored = newest?.filesUnavailable ? undefined : newest && { ...target, revision: newest.id }
+    const previous =
+      stored && readProjectRecord((await client.stacks.revision(stored, { signal: startDeadline() })).source)
+    const isNew = await checkOrigin(session, previous)
     const source = await translate(session, project, isNew, report)
     const plan = async (isBuilt = false): Promise<StackPlan> => {
-      const planned = await planFiles(session, source, options.rebuild && !isBuilt)
+      const planning = planFiles(session, source, options.rebuild && !isBuilt)
+      const planned = await withStatus(session, () => 'Planning', planning)
       // The lines of the translated files are not those of the project.
       return { ...planned, findings: planned.findings.map((each) => ({ ...each, place: null })) }
     }
-    if (!options.dryRun) return deploy(session, plan, report, { requested: { at, revision: newest?.id } })
+    const seenNotes = isNew ? undefined : previous?.notes.map(({ message }) => message)
+    if (!options.dryRun)
+      return deploy({ ...session, seenNotes }, plan, report, { requested: { at, revision: newest?.id } })
     showPlan(session, await plan(), report)
     return 0
   })
@@ -38,7 +50,7 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
 /** Returns true for a new stack. Throws if the name belongs to a stack or a Compose project that `up` would damage. */
 async function checkOrigin(
   { client, connectionId, options, startDeadline }: Session,
-  newest: StackRevision | undefined,
+  previous: ProjectRecord | null | undefined,
 ): Promise<boolean> {
   const { stack } = options
   const call = { signal: startDeadline() }
@@ -58,13 +70,11 @@ async function checkOrigin(
   if (options.adopt) return false
   // Without a readable history, only a built image shows where the stack came from.
   const isOwn =
-    newest === undefined || newest.filesUnavailable
+    previous === undefined
       ? (await client.stacks.get({ connectionId, stack }, call)).members.some(
           ({ image }) => parseBuiltImage(image) !== null,
         )
-      : readProjectRecord(
-          (await client.stacks.revision({ connectionId, stack, revision: newest.id }, call)).source,
-        )?.origin === 'folder'
+      : previous?.origin === 'folder'
   if (isOwn) return false
   throw new AppError('engine.conflict', `The stack ${stack} was not deployed from a project’s folder.`, {
     hint: 'To replace its files with this project, pass --adopt, and check the plan with --dry-run first. Otherwise, pass another name with -p.',

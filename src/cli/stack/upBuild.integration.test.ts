@@ -20,9 +20,11 @@ async function start(files: Files = {}) {
     )
   const project = create(files)
   async function run(code: number, ...args: Parameters<typeof project.run>) {
-    const { out, err, ...result } = await project.run(...args)
-    expect(result.code, out + err).toBe(code)
-    return out + err
+    let output = ''
+    const [line, terminal] = args
+    const result = await project.run(line, { ...terminal, onOutput: (text) => void (output += text) })
+    expect(result.code, output).toBe(code)
+    return output
   }
   async function report(line: string) {
     const parsed: Report = JSON.parse((await project.run(`${line} --json`)).out)
@@ -42,7 +44,7 @@ async function start(files: Files = {}) {
   return { engine, create, write: project.write, run, report, holdBuild, countRevisions }
 }
 
-test('asks once, before the build, and then prints the build and deploys', async () => {
+test('asks once, before the build, and then prints one line per result', async () => {
   const { engine, run, write } = await start()
   expect(await run(1, 'up', { confirm: async () => false })).toContain('+ image for web')
   expect(engine.builds).toEqual([])
@@ -51,11 +53,64 @@ test('asks once, before the build, and then prints the build and deploys', async
     const confirm = vi.fn(async () => true)
     const output = await run(0, 'up', { confirm })
     expect(confirm).toHaveBeenCalledOnce()
-    expect(output.match(/^(COPY page.txt|Build web on \S+: Built)/gm)).toHaveLength(2)
-    expect(output).not.toMatch(/Warning|Plan again|Wait for/)
+    expect(output).toMatch(
+      /^shop on .*\n\+ image for web .*\n(\+ .*\n)*✔ Built web on \S+ +[\d.]+ s\n✔ web (created|updated) +[\d.]+ s\n\nRevision \d is live\n$/,
+    )
   }
   expect(await run(0, 'up')).toContain('No changes')
   expect(engine.builds).toHaveLength(2)
+})
+
+test('shows every line of a failed build once, and of any build with --progress plain', async () => {
+  const lines = Array.from({ length: 600 }, (_, index) => `# line ${index}`)
+  const { engine, run } = await start({ Dockerfile: ['FROM scratch', ...lines].join('\n') })
+  engine.duringBuild = () => Promise.reject(new Error('no compiler'))
+  for (const line of ['up', 'up --quiet', 'up --progress plain']) {
+    const output = await run(1, line)
+    expect(output.match(/# line \d+$/gm), line).toEqual(lines)
+    expect(output.match(/no compiler/g), line).toHaveLength(1)
+  }
+  engine.duringBuild = async () => {}
+  expect(await run(0, 'up --progress plain')).toMatch(
+    /# line 599\n[^]*Create shop_web: [^]*Revision 1 is live/,
+  )
+  expect(await run(0, 'up --progress quiet')).toBe('')
+  expect(await run(1, 'up --progress json')).toContain('Use auto, tty, plain or quiet')
+})
+
+test('says what a long build is doing, in place on a terminal', async () => {
+  const { engine, run } = await start()
+  engine.duringBuild = () => sleep(60_000)
+  const status = /^… \d+ s {2}Build web on \S+: COPY page.txt/m
+  expect(await run(0, 'up')).toMatch(status)
+  const shown: string[] = []
+  expect(await run(0, 'up --rebuild', { showStatus: (text) => void shown.push(text) })).not.toContain('…')
+  expect([shown.join('\n'), shown.at(-1)]).toEqual([expect.stringMatching(status), ''])
+})
+
+test('names changed settings in brief, a note only once, and never a build', async () => {
+  const toFile = (replicas: number) =>
+    `services: { web: { build: ., restart: always, volumes: [./src:/src], deploy: { replicas: ${replicas} } } }`
+  const { run, write } = await start({
+    'compose.yaml': toFile(1),
+    'compose.override.yaml': 'services: { web: { environment: [DEBUG=1] } }',
+    'src/a.py': '',
+    '.dockerignore': 'compose.yaml',
+  })
+  expect(await run(0, 'up --choose override=out')).toMatch(
+    /pass --dry-run[^]*Note: .*compose.override.yaml[^]*Note: The stack mounts/,
+  )
+  write({ 'page.txt': 'new' })
+  expect(await run(0, 'up')).not.toContain('Note')
+  write({ 'compose.yaml': toFile(2), 'page.txt': 'two' })
+  const [plan, output] = [await run(0, 'up --dry-run'), await run(0, 'up')]
+  expect(plan).toMatch(/--choose [^]* {4}~ replicas: 1 -> 2[^]*Note: .*compose.override.yaml/)
+  expect(output).toMatch(/~ service web: replicas 1 -> 2 [^]*✔ web updated, 2 of 2 running/)
+  expect(output).not.toMatch(/override|shop_web up/)
+  write({ 'page.txt': 'one' })
+  const reverted = await run(0, 'up')
+  expect(reverted).toContain('~ service web: image current -> another build')
+  expect(plan + output + reverted).not.toContain('_build')
 })
 
 test('changes no service if a build or a rebuild gives the same image', async () => {

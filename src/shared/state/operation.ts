@@ -53,6 +53,8 @@ const advice = z.object({
   offer: z.object({ label: z.string(), action }).optional(),
   /** True if a stack's file lacks the change. */
   isFileStale: z.boolean().optional(),
+  /** True if it applies whatever the outcome, so that it need not wait for the operation to succeed. */
+  isImmediate: z.boolean().optional(),
 })
 export type Advice = z.infer<typeof advice>
 
@@ -145,6 +147,14 @@ const stepFacts = z.object({
   warnings: z.array(z.string()).optional(),
   /** The step builds or copies images. */
   isBuild: z.boolean().optional(),
+  /** `services` has the names in the file. */
+  build: z.object({ services: z.array(z.string()), node: z.string() }).optional(),
+  sentBytes: z.number().optional(),
+  /** The hostnames of the nodes that received an image. */
+  copiedTo: z.array(z.string()).optional(),
+  /** What the step did to its service. */
+  outcome: z.enum(['created', 'updated', 'completed', 'removed']).optional(),
+  tasks: z.object({ done: z.number().int(), total: z.number().int() }).nullish(),
   /** The services that the step deploys, or found broken. */
   services: z.array(z.string()).optional(),
   /** Null if a setup step applies to the whole swarm. */

@@ -3,8 +3,8 @@ import type { StepProgress } from './steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 const FLUSH_INTERVAL_MS = 250
-/** The operation log keeps only this many lines, so sending a larger batch would be pointless. */
-const MAX_BATCH_LINES = 200
+/** No log keeps more lines than this, so sending a larger batch would be pointless. */
+export const MAX_BATCH_LINES = 5000
 
 /**
  * Runs `work` and yields its output in batches. The last line of each batch becomes the status message.

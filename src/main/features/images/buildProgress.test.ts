@@ -13,8 +13,10 @@ const message = (...fields: ReadonlyArray<readonly [number, string | Uint8Array]
 it('prints steps like Docker, and records a failed step’s first error and last output', () => {
   const lines: string[] = []
   const progress = new BuildProgress((line) => lines.push(line), String)
-  progress.read(message([1, message([1, 'a'], [3, '[1/2] FROM x'], [6, 'then'])]))
+  // BuildKit announces the last step first.
   progress.read(message([1, message([1, 'b'], [3, '[2/2] RUN make'])]))
+  progress.read(message([1, message([1, 'a'], [3, '[1/2] FROM x'], [6, 'then'])]))
+  progress.read(message([1, message([1, 'b'], [3, '[2/2] RUN make'], [5, 'now'])]))
   progress.read(message([3, message([1, 'b'], [4, 'compiling\nno su'])]))
   progress.read(message([3, message([1, 'b'], [4, 'ch file'])]))
   progress.read(message([1, message([1, 'b'], [3, '[2/2] RUN make'], [7, 'exit code: 2'])]))
@@ -56,7 +58,7 @@ it('masks secrets in names, output, errors and warnings, however the output is s
   const step = (...fields: Array<[number, string]>) =>
     [1, message([1, 'a'], [3, '[1/1] RUN login tö"ken/1 production'], ...fields)] as const
   const output = (text: string | Uint8Array) => [3, message([1, 'a'], [4, text])] as const
-  progress.read(message(step()))
+  progress.read(message(step([5, 'now'])))
   for (const byte of Buffer.from('got tö"ken/1\nfirst-line\nsecond-line\n?t=t%C3%B6%22ken%2F1\n'))
     progress.read(message(output(Uint8Array.of(byte))))
   progress.read(message(output('denied: \u001B[31ms3\u001B[0mc')))

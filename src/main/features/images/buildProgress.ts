@@ -1,6 +1,6 @@
 // Formats BuildKit progress like `docker build --progress=plain`. Each message is a
 // moby.buildkit.v1.StatusResponse with these protobuf fields:
-// - Field 1, steps: 1 = digest, 3 = name, 4 = cached, 6 = completed, 7 = error
+// - Field 1, steps: 1 = digest, 3 = name, 4 = cached, 5 = started, 6 = completed, 7 = error
 // - Field 3, output: 1 = digest, 4 = text
 // - Field 4, warnings: 3 = text
 import { StringDecoder } from 'node:string_decoder'
@@ -44,8 +44,10 @@ export class BuildProgress {
 
   read(message: Uint8Array): void {
     const { 1: steps = [], 3: outputs = [], 4: warnings = [] } = decodeFields(message)
-    const updates = steps.map((each) => {
-      const { 1: digest, 3: name, 4: cached, 6: completed, 7: error } = decodeFields(bytesOf(each))
+    const updates = steps.flatMap((each) => {
+      const { 1: digest, 3: name, 4: cached, 5: start, 6: completed, 7: error } = decodeFields(bytesOf(each))
+      // BuildKit first announces all steps, in no particular order.
+      if (!(start ?? completed ?? error)) return []
       return { step: this.#step(textOf(digest), this.#mask(textOf(name))), cached, completed, error }
     })
     // The output comes first, because ending a step would cut its last line, and a secret in it, in two.

@@ -32,7 +32,7 @@ export function createOperationsFeature(
   { actionTable, tools, previewTools }: OperationsFeatureDeps,
 ) {
   const { audit } = store
-  const { log } = deps
+  const { log, isOneShot } = deps
   const replicaStore = createReplicaChangeStore(store.database)
   const unfinished = createOperationJournal(store.database)
   const locations = createPinStore(store.database)
@@ -55,7 +55,7 @@ export function createOperationsFeature(
     journal: pins.journal,
   })
   const operations = lateOperations.set(
-    new Operations({ clusters, audit, log, tools, unfinished, work, actions, guard }),
+    new Operations({ clusters, audit, log, tools, unfinished, work, actions, guard, isOneShot }),
   )
   const interrupted = recoverable(unfinished).abandoned()
   const stopReporting = reportInterrupted({ unfinished: interrupted, clusters, operations })

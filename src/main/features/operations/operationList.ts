@@ -22,11 +22,11 @@ const ROLLBACK_KINDS = new Set([
   'service.edit',
   'app.switch',
 ])
-const MAX_LOG_LINES = 200
 
 export class OperationList implements Listed {
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Set<(id: string) => void>()
+  maxLogLines = 200
 
   /**
    * `onEnd` is called once when the operation finishes. The returned signal aborts when `detach` is called.
@@ -129,7 +129,7 @@ export class OperationList implements Listed {
       endedAt: ended ? at : null,
       // If Docker has already rolled the change back, there is nothing left to undo.
       undo: state === 'rolledBack' || wouldUndoFail ? null : nextUndo,
-      log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-MAX_LOG_LINES),
+      log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-this.maxLogLines),
     }
     if (ended) entry.onEnd(entry.operation)
     this.#notify(id)

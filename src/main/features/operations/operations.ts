@@ -23,6 +23,7 @@ import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
 import type { ActionGuard } from './actionGuard.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
+import { MAX_BATCH_LINES } from '../../core/actions/streamOutput.ts'
 import { OperationList } from './operationList.ts'
 import {
   describeLeftovers,
@@ -36,6 +37,7 @@ import { getUnrevertableChanges, ProgressTracker } from './progressTracker.ts'
 import { hasSameTarget } from './supersede.ts'
 
 interface OperationsDeps {
+  readonly isOneShot?: boolean | undefined
   readonly clusters: Clusters
   readonly audit: AuditLog
   readonly log: Log
@@ -76,6 +78,8 @@ export class Operations {
 
   constructor(deps: OperationsDeps) {
     this.#deps = deps
+    // A command prints the log, so no line may drop out between two of its reads.
+    if (deps.isOneShot) this.#list.maxLogLines = 2 * MAX_BATCH_LINES
     this.#progress = new ProgressTracker(deps, this.#list)
     const { signal } = deps.work
     signal.addEventListener('abort', () => {

@@ -195,9 +195,10 @@ function withAdvice<Status extends PollStatus | StepStatus>(
   status: Status,
   accepted: AcceptedAction,
 ): Status {
-  const advice = status.state === 'converged' ? (accepted.advice?.() ?? []) : []
+  const isDone = status.state === 'converged'
+  const advice = accepted.advice?.().filter(({ isImmediate }) => isDone || isImmediate) ?? []
   if (advice.length === 0) return status
-  return { ...status, advice, log: [...advice.map(({ text }) => text), ...status.log] }
+  return { ...status, advice, log: [...(isDone ? advice.map(({ text }) => text) : []), ...status.log] }
 }
 
 /** Describes the temporary changes that would not be reverted automatically if Swarmdeck crashed now. */

@@ -30,6 +30,7 @@ export interface UploadOptions {
   readonly node: string
   /** Receives a suggestion that should outlast the log. */
   readonly advise?: ((text: string) => void) | undefined
+  readonly onSent?: (bytes: number) => void
 }
 
 export class ContextUpload {
@@ -128,6 +129,7 @@ export class ContextUpload {
     if (times.size > 0) sentTimes.set(key, times)
     for (const old of [...sentTimes.keys()].slice(0, -MAX_REMEMBERED_CONTEXTS)) sentTimes.delete(old)
     advise()
+    this.#options.onSent?.(totalBytes)
     this.#log(`Sent ${pluralize(requested.length, 'file')}, ${formatPreciseBytes(totalBytes)}`)
     return true
   }

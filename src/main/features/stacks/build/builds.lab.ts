@@ -1,5 +1,5 @@
 // Builds a project's images on a real swarm without a registry, and requests its page from outside.
-import { readdirSync, readFileSync, utimesSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
@@ -107,7 +107,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(await countImages(1, 'notes')).toBe(0)
 
     const first = await succeed(project.run('up'))
-    expect(first).toContain('COPY page.txt')
+    expect(first).toMatch(/✔ Built web on node\d, sent 3 B .*\n✔ Copied to \d nodes .*\n✔ web created/)
     expect(first).not.toMatch(/Warning|Plan again/)
     expect(await page()).toBe('one')
     expect(readdirSync(project.folder, { recursive: true, encoding: 'utf8' }).toSorted()).toEqual([
@@ -120,7 +120,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     const before = await swarmState('notes')
     const again = await succeed(project.run('up'))
     expect(again).toContain('No changes')
-    expect(again).not.toMatch(/Build|Copy/)
+    expect(again).not.toMatch(/Built|Copied/)
 
     project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN echo no compiler; exit 7\n` })
     const failed = await project.run('up')
@@ -129,10 +129,18 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
       /Error: The build of web failed\. Step 4\/4 \(RUN echo no compiler; exit 7\) failed/,
     )
 
-    project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN sleep 600\n` })
+    expect(failed.err).toMatch(/\| #\d+ no compiler\n/)
+    expect(failed.err).not.toContain('Last output')
+
+    project.write({
+      'web/Dockerfile': `${DOCKERFILE}COPY videos /videos\nRUN sleep 600\n`,
+      'web/videos/intro': 'x'.repeat(60e6),
+    })
     const interrupt = new AbortController()
     const onOutput = (text: string) => void (text.includes('RUN sleep') && interrupt.abort())
-    const canceled = await project.run('up', { interrupt: interrupt.signal, onOutput })
+    const canceled = await project.run('up --progress plain', { interrupt: interrupt.signal, onOutput })
+    expect(canceled.err.match(/^Note: videos adds/gm)).toHaveLength(1)
+    rmSync(join(project.folder, 'web/videos'), { recursive: true })
     expect(canceled).toMatchObject({
       code: 1,
       err: expect.stringContaining('Interrupted. Nothing was changed.'),
@@ -142,7 +150,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN sleep 2\n` })
     const edit = (text: string) =>
       void (text.includes('RUN sleep') && project.write({ 'web/page.txt': 'edited' }))
-    expect((await project.run('up', { onOutput: edit })).err).toContain(
+    expect((await project.run('up --progress plain', { onOutput: edit })).err).toContain(
       'Its files changed after the plan was made',
     )
     project.write({ 'web/page.txt': 'one' })
@@ -151,7 +159,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
 
     project.write(files)
     // Each command starts with an empty cache, so it must ask the nodes which layers they have.
-    expect(await succeed(project.run('up', { env: { GREETING: 'hello' } }))).toContain(
+    expect(await succeed(project.run('up --progress plain', { env: { GREETING: 'hello' } }))).toContain(
       'Sent a small change to node2',
     )
     expect(await page('greeting.txt')).toBe('hello')
@@ -173,7 +181,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     await expect.poll(() => visit()).toEqual({ 2: 'one' })
 
     const before = await tasks('moved')
-    expect(await succeed(project.run('up', labTerminal(lab)))).not.toMatch(/Build web|will not run/)
+    expect(await succeed(project.run('up', labTerminal(lab)))).not.toMatch(/Built web|will not run/)
     expect(await tasks('moved')).toBe(before)
     await docker(1, 'node update --availability drain node2')
     await expect.poll(() => visit()).toEqual({ 3: 'one' })
@@ -297,9 +305,9 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     const versions = () => docker(1, 'service inspect --format {{.Version.Index}} same_web same_migrate')
     const before = await versions()
     project.write({ 'web/unused.txt': '', 'web/page.txt': 'two', 'web/other.txt': 'same' })
-    expect(await succeed(project.run('up'))).toMatch(/No changes[^]*COPY page.txt/)
+    expect(await succeed(project.run('up'))).toMatch(/Revision \d+ is live[^]*✔ Built/)
     // The other nodes know the new name too.
-    expect(await succeed(project.run('up', labTerminal(lab, [1, 2])))).not.toMatch(/Build|Copy/)
+    expect(await succeed(project.run('up', labTerminal(lab, [1, 2])))).not.toMatch(/Built|Copied/)
     expect(await versions()).toBe(before)
     const target = { connectionId: app.connectionId, stack: 'same' }
     expect((await app.app.handlers.stacks.drift(target, app.context)).services).toEqual([])
@@ -321,7 +329,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
       'token.txt': 'hush-file',
     })
     const env = { NPM: 'hush-variable', NPM_TOKEN: 'hush-argument' }
-    const output = await succeed(project.run('up', { env }))
+    const output = await succeed(project.run('up --progress plain', { env }))
     expect(await page('seen.txt')).toBe('hush-argument hush-filehush-variable')
     project.write({ 'web/Dockerfile': `${dockerfile}; false\n` })
     const { err } = await project.run('up', { env })
@@ -367,7 +375,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(await succeed(project.run('up'))).toContain('No changes')
     const before = await tasks('pushed')
     project.write({ 'web/unused.txt': 'changed' })
-    expect(await succeed(project.run('up'))).toMatch(/No changes[^]*COPY page.txt/)
+    expect(await succeed(project.run('up'))).toMatch(/Revision \d+ is live[^]*✔ Built/)
     expect(await tasks('pushed')).toBe(before)
   })
 

@@ -32,13 +32,15 @@ import type { PlannedBuild } from './planBuiltImages.ts'
 export function createImageSteps({ images, services }: PendingPlan, tools: ActionTools): Step[] {
   const builds = (images?.builds ?? []).map((build, _, all) => createBuildStep(build, all.length > 1, tools))
   if (services.every(({ spec }) => parseBuiltImage(imageOf(spec)) === null)) return builds
-  return [...builds, { ...createCopyStep(services, tools), needs: builds.flatMap(({ id }) => id ?? []) }]
+  const needs = builds.flatMap(({ id }) => id ?? [])
+  return [...builds, { ...createCopyStep(services, tools), needs, facts: { isBuild: true } }]
 }
 
 function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: ActionTools): Step {
   const { image, settings, node, pullsBases, labels } = planned
   const services = formatList(planned.services)
   const prefix = isOneOfSeveral ? `${planned.services[0]}: ` : ''
+  let sentBytes: number | undefined
   const build: BuildFunction = (engine, tag, log, signal) =>
     withPlannedInput(planned, signal, async (input, secrets) => {
       const { target, args, hidden, pull = false, noCache } = settings
@@ -52,7 +54,8 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
         image: tag,
         secrets,
         cacheKey: `${repositoryOf(image)}:${planned.services[0]}`,
-        advise: (text: string) => tools.addAdvice?.({ text }),
+        advise: (text: string) => tools.addAdvice?.({ text, isImmediate: true }),
+        onSent: (bytes: number) => void (sentBytes = (sentBytes ?? 0) + bytes),
         node: node.hostname,
         pull: pull || pullsBases,
       }
@@ -62,6 +65,7 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
   return {
     id: image,
     title: `Build ${services} on ${node.hostname}`,
+    facts: { isBuild: true, build: { services: [...planned.services], node: node.hostname } },
     needs: [],
     abortsAllOnError: true,
     async *run(_, stop) {
@@ -69,7 +73,7 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
         const isPushed = parseBuiltImage(image) === null
         const login = isPushed ? await tools.logins(image) : null
         yield* buildOnNode({ nodeId: node.id, image, login, build }, tools, stop)
-        return { state: 'done', detail: isPushed ? 'Built and pushed' : 'Built' }
+        return { state: 'done', detail: isPushed ? 'Built and pushed' : 'Built', facts: { sentBytes } }
       } catch (error) {
         if (stop.aborted) return { state: 'stopped' }
         throw withPrefix(error, `The build of ${services} failed.`)
@@ -86,16 +90,20 @@ export const createCopyStep = (
   async *run(steps, stop) {
     try {
       const nodes = [...(await tools.clusterState(stop)).nodes.values()]
-      const skipped = new Set<string>()
+      const [copiedTo, skipped] = [new Set<string>(), new Set<string>()]
       for (const located of locateImages(services, nodes, await readNodeImages(nodes, tools, stop))) {
         const tag = services.find((each) => located.services.includes(each))?.image ?? ''
-        const missing = yield* streamOutput((log) => distribute(located, tag, { tools, steps, log }, stop))
+        const { received, missing } = yield* streamOutput((log) =>
+          distribute(located, tag, { tools, steps, log }, stop),
+        )
         // This also refreshes the cached state, from which the next plan reads the new labels.
         const lost = describeLostTasks(located, await tools.clusterState(stop), missing)
         if (lost !== null) throw new AppError('image.unresolved', lost.message, { hint: lost.hint })
         for (const each of missing) skipped.add(each)
+        for (const { hostname } of received) copiedTo.add(hostname)
       }
-      return { state: 'done', detail: skipped.size === 0 ? '' : `Skipped ${formatList([...skipped])}` }
+      const detail = skipped.size === 0 ? '' : `Skipped ${formatList([...skipped])}`
+      return { state: 'done', detail, facts: { copiedTo: [...copiedTo] } }
     } catch (error) {
       if (stop.aborted) return { state: 'stopped' }
       throw error
@@ -103,7 +111,7 @@ export const createCopyStep = (
   },
 })
 
-/** Returns the nodes that did not get the image. Throws if that leaves a service without a node. */
+/** Throws if the nodes that did not get the image leave a service without a node. */
 async function distribute(
   { image, label, services, holders, untagged, targets, skipped }: LocatedImage,
   tag: string,
@@ -113,7 +121,7 @@ async function distribute(
     log,
   }: { readonly tools: ActionTools; readonly steps: StepTools; readonly log: (line: string) => void },
   signal: AbortSignal,
-): Promise<readonly string[]> {
+) {
   const { nodeIds, missing } = await copyImage(
     { image, from: holders, nodes: targets, label, log },
     tools,
@@ -132,7 +140,7 @@ async function distribute(
     (service) =>
       listEligibleNodes([service], ready).length === 0 && listEligibleNodes([service], targets).length > 0,
   )
-  if (stranded === undefined) return [...missing, ...skipped]
+  if (stranded === undefined) return { received, missing: [...missing, ...skipped] }
   throw new AppError(
     'image.unresolved',
     `The image of ${stranded.name} could not be copied to ${formatList(missing)}.`,

@@ -67,7 +67,7 @@ export function deployPlan(
 
 const prepareImages = (pending: PendingPlan, tools: StackActionTools): Preparation => ({
   kind: 'preparation',
-  steps: createImageSteps(pending, tools).map((step) => ({ ...step, facts: { isBuild: true } })),
+  steps: createImageSteps(pending, tools),
   revision: pending.newestRevision?.id,
 })
 

@@ -27,7 +27,7 @@ describe.skipIf(!canStartLab)('a project on two nodes', { timeout: 400_000 }, ()
     async function upUntil(code: number, text: string, env: Record<string, string>) {
       const [printed, interrupt] = [Promise.withResolvers<void>(), new AbortController()]
       const onOutput = (each: string) => void (each.includes(text) && printed.resolve())
-      const output = run(code, 'up', { env, onOutput, interrupt: interrupt.signal })
+      const output = run(code, 'up --progress plain', { env, onOutput, interrupt: interrupt.signal })
       await Promise.race([printed.promise, output.then((all) => expect.fail(all))])
       return { output, interrupt: () => (interrupt.abort(), output) }
     }

@@ -83,7 +83,10 @@ export function applyServiceStep(run: DeployRun, desired: DesiredService): Step 
       results.set(name, result)
       // Docker's rollback restored the previous registry credentials, so clear the record of the new ones.
       if (state === 'rolledBack') callbacks.onCredentialsChange?.(id, '')
-      return { state: state === 'converged' ? 'done' : 'failed', detail }
+      if (state !== 'converged') return { state: 'failed', detail }
+      const isJob = runsOnce(spec) || (spec.Mode?.ReplicatedJob ?? spec.Mode?.GlobalJob) !== undefined
+      const outcome = isJob && result.progress?.done ? 'completed' : live === null ? 'created' : 'updated'
+      return { state: 'done', detail, facts: { outcome, tasks: result.progress } }
     },
   }
 }
@@ -137,6 +140,7 @@ export function removeServiceStep(
   })
   return {
     ...step,
+    facts: { services: [name], outcome: 'removed' },
     async *run(context, stop) {
       return (yield* waitForMigrations(name, context, stop))
         ? yield* step.run(context, stop)

@@ -1,0 +1,97 @@
+// Formats the plan of `up` in the project's terms, without the internal names of its builds.
+import { isBuildConstraint } from '../../shared/apps/localImages.ts'
+import type { PlanField, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
+import { joinNames } from '../../shared/text/strings.ts'
+import { formatBuilds, formatItem, formatPlan, hasChanges } from './formatPlan.ts'
+
+/** These notes follow from the settings alone. Revisions store only the translation's notes. */
+const STANDING_NOTES = new Set([
+  'plan.bindMount',
+  'plan.sharedName',
+  'plan.cronjobLabels',
+  'plan.scaledByLoad',
+])
+const BUILT_IMAGE_PATTERN = /[\w.:/-]+_build(?:(?::[0-9a-f]{12}|@sha256:)[^\s,]*|(?=\]))/g
+const MAX_VALUES_LENGTH = 30
+
+export function formatProjectPlan(plan: StackPlan, isBrief: boolean) {
+  if (!isBrief || !hasChanges(plan)) return formatPlan({ ...plan, items: withoutBuildFields(plan) })
+  const changed = listChanges(plan)
+  // A mounted folder becomes one config for each file.
+  const configs = changed.filter(({ kind, verb }) => kind === 'config' && verb === 'create')
+  const lines = changed.flatMap((item) => {
+    if (!configs.includes(item)) return formatItem({ ...item, name: describeChange(item, plan), fields: [] })
+    return item === configs[0]
+      ? formatItem({
+          ...item,
+          name: joinNames(
+            configs.map(({ name }) => name),
+            3,
+          ),
+          fields: [],
+        })
+      : []
+  })
+  return [...formatBuilds(plan), ...lines]
+}
+
+export function withoutSeenNotes(plan: StackPlan, seen: readonly string[] | undefined): StackPlan {
+  const isRoutine = seen !== undefined && listChanges(plan).length === 0
+  const findings = plan.findings.filter(
+    ({ severity, code, message }) =>
+      severity !== 'note' || !(STANDING_NOTES.has(code) ? isRoutine : seen?.includes(message)),
+  )
+  return { ...plan, findings }
+}
+
+/** A Docker command keeps its names, so that it still works. */
+export const toProjectNames = (text: string, { stack, items }: StackPlan): string =>
+  text
+    .replaceAll(BUILT_IMAGE_PATTERN, 'the built image')
+    .replaceAll(/node\.labels\.[\w.-]+==1/g, (each) => (isBuildConstraint(each) ? 'has the image' : each))
+    .replaceAll(/(?<!\bdocker [^.]*)\b[\w-]+/g, (word) =>
+      items.some(({ kind, name }) => kind === 'service' && name === word)
+        ? word.slice(stack.length + 1)
+        : word,
+    )
+
+const willBuild = ({ stack, builds = [] }: StackPlan, { kind, name }: PlanItem): boolean =>
+  kind === 'service' && builds.some(({ services }) => services.includes(name.slice(stack.length + 1)))
+
+/** A build's line stands for the services that only get its image. */
+const listChanges = (plan: StackPlan): PlanItem[] =>
+  withoutBuildFields(plan).filter(
+    (item) =>
+      item.verb !== 'leave' && !(item.verb === 'update' && item.fields.length === 0 && willBuild(plan, item)),
+  )
+
+const withoutBuildFields = (plan: StackPlan): PlanItem[] =>
+  plan.items.map((item) => ({
+    ...item,
+    fields: item.fields.flatMap((each) => hideBuild(each, willBuild(plan, item))),
+  }))
+
+function hideBuild(field: PlanField, isPending: boolean): PlanField[] {
+  const hide = (value: string | null) =>
+    value
+      ?.replaceAll(BUILT_IMAGE_PATTERN, 'built')
+      .split(', ')
+      .filter((each) => !isBuildConstraint(each))
+      .join(', ')
+  const [now = null, after = null] = [hide(field.now), hide(field.after)]
+  // The platforms are unknown until the image is built.
+  if (isPending && field.name.startsWith('platforms.')) return []
+  if (now === field.now && after === field.after) return [field]
+  if ((now || null) !== (after || null)) return [{ ...field, now: now || null, after: after || null }]
+  return field.name === 'image' && !isPending ? [{ ...field, now: 'current', after: 'another build' }] : []
+}
+
+function describeChange({ verb, kind, name, fields }: PlanItem, { stack }: StackPlan): string {
+  // Of a new service's settings, only the node that keeps its data is not in the user's file.
+  const settings = fields.flatMap(({ name: key, now, after }) => {
+    if (verb === 'create') return key === 'placement.constraints' ? `${after}` : []
+    const values = `${now ?? 'unset'} -> ${after ?? 'unset'}`
+    return values.length > MAX_VALUES_LENGTH || values.includes('\n') ? key : `${key} ${values}`
+  })
+  return `${kind === 'service' ? name.slice(stack.length + 1) : name}${settings.length > 0 ? `: ${joinNames(settings, 4)}` : ''}`
+}
