@@ -1,5 +1,4 @@
 // Images, build cache and disk usage on each demo node.
-import { DAY_MS } from '../../shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -21,9 +20,8 @@ interface DemoImageRecord {
 interface Disk {
   /** Pulled images by ID. An image stays on disk after the tasks that used it are removed. */
   readonly pulled: Map<string, DemoImage>
-  /** The IDs of manually removed images. */
+  /** The IDs of manually removed images and build cache entries. */
   readonly removed: Set<string>
-  isCachePruned: boolean
 }
 /** The inner map is keyed by node ID. */
 const disks = new WeakMap<Cluster, Map<string, Disk>>()
@@ -78,9 +76,12 @@ export const imageRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/build/prune',
-    handle: ({ simulation: { cluster }, localNode }) => {
-      const idle = buildCache(cluster, localNode).filter(isIdle)
-      diskOf(cluster, localNode).isCachePruned = true
+    handle: ({ simulation: { cluster }, localNode, query }) => {
+      const hours = Number(/([\d.]+)h/.exec(query.get('filters') ?? '')?.[1] ?? 0)
+      const idle = buildCache(cluster, localNode).filter(
+        ({ InUse, LastUsedAt }) => !InUse && Date.now() - Date.parse(LastUsedAt) >= hours * 3_600_000,
+      )
+      for (const { ID } of idle) diskOf(cluster, localNode).removed.add(ID)
       return {
         json: {
           CachesDeleted: idle.map(({ ID }) => ID),
@@ -97,7 +98,6 @@ function diskOf(cluster: Cluster, localNode: DemoNode | undefined): Disk {
   const disk = byNode.get(localNode?.ID ?? '') ?? {
     pulled: new Map<string, DemoImage>(),
     removed: new Set<string>(),
-    isCachePruned: false,
   }
   byNode.set(localNode?.ID ?? '', disk)
   return disk
@@ -132,13 +132,9 @@ function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageR
   })
 }
 
-const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly InUse: boolean }): boolean =>
-  !InUse && Date.now() - Date.parse(LastUsedAt) > DAY_MS
-
 /** Only the node that builds the demo's images has a build cache. */
 function buildCache(cluster: Cluster, localNode: DemoNode | undefined) {
   if (localNode === undefined || !isBuildNode(cluster, localNode)) return []
-  const isCleaned = diskOf(cluster, localNode).isCachePruned
   return Array.from({ length: 96 }, (_, index) => {
     const hours = index < 36 ? index / 2 : index * 3
     return {
@@ -152,7 +148,7 @@ function buildCache(cluster: Cluster, localNode: DemoNode | undefined) {
       LastUsedAt: cluster.clock.stamp(cluster.clock.now() - hours * 3_600_000),
       UsageCount: 1 + (index % 5),
     }
-  }).filter((each) => !isCleaned || !isIdle(each))
+  }).filter(({ ID }) => !diskOf(cluster, localNode).removed.has(ID))
 }
 
 function diskUsage(cluster: Cluster, localNode: DemoNode | undefined): object {

@@ -1,6 +1,7 @@
 // Actions that build, pull and remove images.
 import { z } from 'zod'
 import { imageReference } from '../services/serviceSpec.ts'
+import { formatCachePrune, toCacheFilter } from '../storage/prunePlan.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { describeAction, labelsFor } from './describeAction.ts'
 
@@ -30,6 +31,8 @@ export const freeSpace = describeAction(
      */
     uncertain: z.boolean().default(false),
     buildCache: z.boolean().default(true),
+    /** Whether `keepHours` also applies to the build cache. Off by default, because older rules keep a day of it. */
+    allBuildCache: z.boolean().default(false),
     /** Whether to remove the containers of exited tasks. */
     containers: z.boolean().default(true),
     /** Whether to remove stopped containers that do not belong to a service. */
@@ -49,11 +52,11 @@ export const freeSpace = describeAction(
       return labelsFor('image')(nodesLabel, `Freeing space on ${nodesLabel}`, 'free space')
     },
     // This is a placeholder, because only the backend knows which images to remove from each node.
-    commands: ({ images, buildCache, keepHours }) => [
-      ...(images === 'none'
+    commands: (action) => [
+      ...(action.images === 'none'
         ? []
-        : [`# docker image rm: images that no service needs, unused for ${keepHours} h`]),
-      ...(buildCache ? ['docker builder prune -f --filter until=24h'] : []),
+        : [`# docker image rm: images that no service needs, unused for ${action.keepHours} h`]),
+      ...(action.buildCache ? [formatCachePrune(toCacheFilter(action))] : []),
     ],
   },
 )

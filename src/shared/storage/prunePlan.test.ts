@@ -33,7 +33,7 @@ const space = (overrides: Partial<NodeSpace> = {}): NodeSpace => ({
   hostname: 'node1',
   imageBytes: 0,
   containers: [],
-  buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
+  buildCache: [],
   networks: [],
   volumes: [],
   ...overrides,
@@ -42,6 +42,7 @@ const options = (overrides: Partial<PruneOptions> = {}): PruneOptions => ({
   images: 'unused',
   uncertain: false,
   buildCache: true,
+  allBuildCache: false,
   containers: true,
   stopped: false,
   networks: true,
@@ -126,7 +127,14 @@ describe('an image', () => {
 describe('a prune plan', () => {
   const full = space({
     containers: [container(), container({ id: 'c2', name: 'tool', service: null })],
-    buildCache: { idle: { entries: 7, sizeBytes: 5000 }, recent: { entries: 2, sizeBytes: 60 } },
+    buildCache: [
+      { sizeBytes: 5000, lastUsedAt: ago(30), needsAll: false },
+      { sizeBytes: 1, lastUsedAt: ago(30), needsAll: true },
+      { sizeBytes: 2, lastUsedAt: ago(2), needsAll: false },
+      // The node's clock is ahead.
+      { sizeBytes: 4, lastUsedAt: ago(-0.1), needsAll: false },
+      { sizeBytes: 8, lastUsedAt: null, needsAll: false },
+    ],
     networks: [
       { id: 'w1', name: 'old_default', createdAt: ago(99) },
       { id: 'w2', name: 'new_default', createdAt: ago(0.1) },
@@ -149,6 +157,16 @@ describe('a prune plan', () => {
     expect(planSpace(full, [image()], options(none), now).itemsToRemove).toEqual([])
     const more = planSpace(full, [], options({ ...none, volumes: true, stopped: true }), now)
     expect(names(more.itemsToRemove)).toEqual(['spare', 'tool'])
+  })
+
+  it.each([
+    [{ keepHours: 0 }, 5000, '--filter until=24h'],
+    [{ allBuildCache: true, keepHours: 3 }, 5001, '--all --filter until=3h'],
+    [{ allBuildCache: true, keepHours: 0 }, 5007, '--all --filter until=0h'],
+  ])('with %o, removes %i bytes of build cache', (chosen, bytes, flags) => {
+    const plan = planSpace(space({ buildCache: full.buildCache }), [], options(chosen), now)
+    expect(plan.bytes).toBe(bytes)
+    expect(spaceCommands([plan]).at(-1)).toBe(`docker builder prune -f ${flags}`)
   })
 
   it('is formatted as docker commands grouped by node', () => {

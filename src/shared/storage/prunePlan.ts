@@ -19,6 +19,8 @@ export interface PruneOptions {
    */
   readonly uncertain: boolean
   readonly buildCache: boolean
+  /** Whether `keepHours` applies to the build cache. Otherwise, only private entries older than a day are removed. */
+  readonly allBuildCache: boolean
   /** Whether to remove the exited containers of service tasks. */
   readonly containers: boolean
   /** Whether to remove stopped containers that do not belong to a service. */
@@ -41,6 +43,7 @@ export interface SpaceItem {
   readonly references?: readonly string[]
   /** The number of objects that this item represents. Default: 1. */
   readonly count?: number
+  readonly cacheFilter?: CacheFilter
 }
 export interface SpacePlan {
   readonly nodeId: string
@@ -55,12 +58,22 @@ export const defaultPruneOptions: PruneOptions = {
   images: 'unused',
   uncertain: false,
   buildCache: true,
+  allBuildCache: true,
   containers: true,
   stopped: false,
   networks: true,
   volumes: false,
   keepHours: 1,
 }
+
+export const toCacheFilter = ({ allBuildCache: all, keepHours }: PruneOptions) => ({
+  all,
+  hours: all ? keepHours : 24,
+})
+type CacheFilter = ReturnType<typeof toCacheFilter>
+
+export const formatCachePrune = ({ all, hours }: CacheFilter): string =>
+  `docker builder prune -f${all ? ' --all' : ''} --filter until=${hours}h`
 
 /** Returns a plan for each node that responded. `now` is in milliseconds. */
 export function planNodes(
@@ -125,15 +138,16 @@ export function planSpace(
       options.volumes ? remove('its data will be lost') : keep('volumes are not selected'),
     )
   }
-  const { idle, recent } = space.buildCache
-  const cache = { kind: 'buildCache', id: 'buildCache', name: 'Build cache' } as const
-  if (idle.entries > 0)
-    put(
-      { ...cache, bytes: idle.sizeBytes, count: idle.entries },
-      options.buildCache ? remove('not used in the last day') : keep('build cache is not selected'),
-    )
-  if (recent.entries > 0)
-    put({ ...cache, bytes: recent.sizeBytes, count: recent.entries }, keep('in use, or used in the last day'))
+  const { all, hours } = toCacheFilter(options)
+  const cache = { kind: 'buildCache', id: 'cache', name: 'Build cache', cacheFilter: { all, hours } } as const
+  const isIdle = ({ lastUsedAt, needsAll }: NodeSpace['buildCache'][number]): boolean =>
+    lastUsedAt !== null && (all || !needsAll) && (hours === 0 || !isWithin(lastUsedAt, hours, now))
+  for (const [idle, entries] of Map.groupBy(space.buildCache, isIdle)) {
+    const bytes = entries.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+    const reason = idle ? 'build cache is not selected' : 'in use, or used recently'
+    const decision = idle && options.buildCache ? remove('later builds will be slower') : keep(reason)
+    put({ ...cache, bytes, count: entries.length }, decision)
+  }
   const largestFirst = (a: SpaceItem, b: SpaceItem): number => b.bytes - a.bytes
   return {
     nodeId: space.nodeId,
@@ -247,7 +261,7 @@ export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
         ['volume', 'rm'],
         ofKind('volume').map(({ name }) => name),
       ),
-      ...(ofKind('buildCache').length === 0 ? [] : ['docker builder prune -f --filter until=24h']),
+      ...removed.flatMap(({ cacheFilter }) => (cacheFilter ? formatCachePrune(cacheFilter) : [])),
     ]
     return lines.length === 0 ? [] : [`# on ${hostname}`, ...lines]
   })

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { separateBuildCache } from '../docker/buildCache.ts'
 import { readDiskUsage } from '../docker/diskUsage.ts'
 import { labelMap, list, parseRecord, numberOrZero } from '../docker/fieldSchemas.ts'
 import type { Host } from '../hosts/host.ts'
@@ -23,7 +24,6 @@ const volumeSchema = z.object({
   Name: z.string(),
   UsageData: z.object({ Size: numberOrZero }).nullish(),
 })
-const buildCacheSchema = z.object({ Size: numberOrZero, Shared: z.boolean().nullish() })
 
 /** Throws if Docker is not responding or `signal` aborts. A failure to measure the logs only adds a note. */
 export async function readNodeDiskUsage(host: Host, signal: AbortSignal): Promise<NodeDisk> {
@@ -38,7 +38,7 @@ export async function readNodeDiskUsage(host: Host, signal: AbortSignal): Promis
     ]),
   )
   const volumes = usage.volumes.map((each) => parseRecord(volumeSchema, each, 'a volume'))
-  const cache = usage.buildCache.map((each) => parseRecord(buildCacheSchema, each, 'the build cache'))
+  const { imageBytes, buildCache } = separateBuildCache(usage)
   const notes: string[] = []
   const serviceIds = new Map(containers.map(({ Id, Labels }) => [Id, Labels[SERVICE_ID_LABEL]]))
   const logs = await readLogSizes(host, names, serviceIds, signal).catch((error: unknown): SizedItem[] => {
@@ -47,7 +47,7 @@ export async function readNodeDiskUsage(host: Host, signal: AbortSignal): Promis
     return []
   })
   const categories: DiskCategory[] = [
-    { kind: 'images', bytes: usage.imageBytes, largest: null },
+    { kind: 'images', bytes: imageBytes, largest: null },
     summarizeCategory(
       'containers',
       containers.map(({ Id, SizeRw }) => ({ name: names.get(Id) ?? Id, bytes: SizeRw })),
@@ -57,12 +57,7 @@ export async function readNodeDiskUsage(host: Host, signal: AbortSignal): Promis
       // Docker reports -1 if the size is unknown.
       volumes.map(({ Name, UsageData }) => ({ name: Name, bytes: Math.max(0, UsageData?.Size ?? 0) })),
     ),
-    {
-      kind: 'buildCache',
-      // Shared cache entries are already counted under images.
-      bytes: cache.reduce((sum, { Size, Shared }) => sum + (Shared ? 0 : Size), 0),
-      largest: null,
-    },
+    { kind: 'buildCache', bytes: buildCache.reduce((sum, each) => sum + each.sizeBytes, 0), largest: null },
     ...(notes.length === 0 ? [summarizeCategory('logs', logs)] : []),
   ]
   return { parts: categories.sort((one, other) => other.bytes - one.bytes), notes }

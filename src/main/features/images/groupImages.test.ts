@@ -37,7 +37,7 @@ const node = (name: string, overrides: Partial<NodeContents>) => ({
     registryImageIds: new Set([digest('a')]),
     imageBytes: 0,
     containers: [],
-    buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
+    buildCache: [],
     networks: [],
     volumes: [],
     tasks: [],

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import type { NodeSpace } from '../../../shared/model/containers/image.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
+import { separateBuildCache } from '../../core/docker/buildCache.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
@@ -48,14 +48,6 @@ const imageRecord = z.object({
   Created: z.number().nullish(),
   Size: numberOrZero,
   SharedSize: numberOrZero,
-})
-const cacheRecord = z.object({
-  Type: text,
-  InUse: flag,
-  Shared: flag,
-  Size: numberOrZero,
-  CreatedAt: time,
-  LastUsedAt: time,
 })
 const networkRecord = z.object({
   Id: z.string(),
@@ -105,9 +97,8 @@ export async function readNodeContents(
     endedAt,
     images,
     registryImageIds,
-    imageBytes: usage.imageBytes,
     containers,
-    buildCache: summarizeBuildCache(usage.buildCache, Date.now()),
+    ...separateBuildCache(usage),
     networks: networks
       .map((each) => parseRecord(networkRecord, each, 'a network'))
       .filter(
@@ -161,25 +152,6 @@ function readImage(raw: unknown): EngineImage {
     // Docker reports -1 for a size that it did not calculate.
     ownBytes: Math.max(0, Size - Math.max(0, SharedSize)),
     createdAt: Created ? new Date(Created * 1000).toISOString() : null,
-  }
-}
-
-/** The result's `idle` field covers the entries that `docker builder prune --filter until=24h` would remove. */
-function summarizeBuildCache(raw: readonly unknown[], now: number): NodeSpace['buildCache'] {
-  const records = raw.map((each) => parseRecord(cacheRecord, each, 'the build cache'))
-  const isIdle = ({ Type, InUse, Shared, LastUsedAt, CreatedAt }: (typeof records)[number]): boolean =>
-    !InUse &&
-    !Shared &&
-    !['internal', 'frontend'].includes(Type) &&
-    now - Date.parse(LastUsedAt ?? CreatedAt ?? '') > DAY_MS
-  const sum = (entries: typeof records) => ({
-    entries: entries.length,
-    sizeBytes: entries.reduce((total, { Size }) => total + Math.max(0, Size), 0),
-  })
-  return {
-    idle: sum(records.filter(isIdle)),
-    // Skip cache entries that are shared with an image, because the image sizes already include them.
-    recent: sum(records.filter((each) => !isIdle(each) && !each.Shared)),
   }
 }
 

@@ -106,7 +106,7 @@ async function cleanNode(
 
 /** Returns the bytes freed, or 0 if the object was already gone. */
 async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Promise<number> {
-  const { kind, id, name: about, bytes, references = [] } = item
+  const { kind, id, name: about, bytes, references = [], cacheFilter } = item
   const wasFound = async (removal: Promise<void>): Promise<boolean> => (await orNull(removal)) !== null
   switch (kind) {
     case 'container':
@@ -124,7 +124,9 @@ async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Pro
       return wasRemoved ? bytes : 0
     }
     case 'buildCache':
-      return spaceReclaimed(await pruneBuildCache(engine, signal, { until: '24h', about }))
+      if (cacheFilter === undefined) return 0
+      // Docker's total includes the layers that images still hold.
+      return Math.min(bytes, spaceReclaimed(await pruneBuildCache(engine, signal, { ...cacheFilter, about })))
     default:
       return assertNever(kind)
   }

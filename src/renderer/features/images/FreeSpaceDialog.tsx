@@ -201,6 +201,7 @@ function CleanupChoices({ reading: inventory, options, isRule, onChange }: Clean
       images: 'unused',
       uncertain: true,
       buildCache: true,
+      allBuildCache: true,
       containers: true,
       stopped: true,
       networks: true,

@@ -8,7 +8,7 @@ import classes from './FreeSpace.module.css'
 const KINDS = [
   ['images', 'Unused images'],
   ['uncertain', 'Images of unknown use or origin'],
-  ['buildCache', 'Build cache older than 1 day'],
+  ['buildCache', 'Build cache'],
   ['containers', 'Stopped task containers'],
   ['stopped', 'Other stopped containers'],
   ['networks', 'Unused networks'],
@@ -60,6 +60,13 @@ export function PruneOptionsFields({ value, found, isRule, onChange }: PruneOpti
             label="Only untagged images"
             checked={value.images === 'untagged'}
             onChange={(event) => onChange({ images: event.currentTarget.checked ? 'untagged' : 'unused' })}
+          />
+        )}
+        {isRule && value.buildCache && (
+          <Checkbox
+            label="Only build cache older than 1 day"
+            checked={!value.allBuildCache}
+            onChange={(event) => onChange({ allBuildCache: !event.currentTarget.checked })}
           />
         )}
       </div>

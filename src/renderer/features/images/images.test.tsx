@@ -45,7 +45,7 @@ const space = (node: string): NodeSpace => ({
   hostname: node,
   imageBytes: 500 * 1024 ** 2,
   containers: [],
-  buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
+  buildCache: [],
   networks: [],
   volumes: [{ name: 'spare', sizeBytes: null }],
 })

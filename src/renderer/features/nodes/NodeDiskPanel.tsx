@@ -73,7 +73,9 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
       )}
       {disk.data !== undefined && (
         <div className={machine.actions}>
-          <ActionButton action={{ kind: 'image.prune', nodes: [node.id] }}>Free space…</ActionButton>
+          <ActionButton action={{ kind: 'image.prune', nodes: [node.id], allBuildCache: true }}>
+            Free space…
+          </ActionButton>
         </div>
       )}
     </section>

@@ -40,7 +40,9 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
       actions={
         <>
           <MetricsControls kind="node" />
-          <ActionButton action={{ kind: 'image.prune', nodes: [id] }}>Free space…</ActionButton>
+          <ActionButton action={{ kind: 'image.prune', nodes: [id], allBuildCache: true }}>
+            Free space…
+          </ActionButton>
         </>
       }
       to={address.node(connection.id, id)}

@@ -69,7 +69,14 @@ export const image = z.object({
 })
 export type Image = z.infer<typeof image>
 
-export const buildCachePart = z.object({ entries: z.number().int(), sizeBytes: bytes })
+const buildCacheEntry = z.object({
+  /** Without the data that an image also holds. */
+  sizeBytes: bytes,
+  /** Null if a build is using the entry. */
+  lastUsedAt: z.string().nullable(),
+  /** True if `docker builder prune` removes the entry only with `--all`. */
+  needsAll: z.boolean(),
+})
 
 /** Docker's disk usage on one node. */
 export const nodeSpace = z.object({
@@ -78,8 +85,7 @@ export const nodeSpace = z.object({
   /** The total for all images, counting shared layers once. */
   imageBytes: bytes,
   containers: z.array(stoppedContainer),
-  /** `idle` covers the cache entries that have not been used for a day. */
-  buildCache: z.object({ idle: buildCachePart, recent: buildCachePart }),
+  buildCache: z.array(buildCacheEntry),
   /** Local networks with no attached containers. */
   networks: z.array(z.object({ id: z.string(), name: z.string(), createdAt: z.string().nullable() })),
   /** Volumes that no container or service uses. Sizes are null unless they were requested. */

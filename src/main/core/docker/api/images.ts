@@ -41,6 +41,6 @@ export const readImageArchive = (
 export const pruneBuildCache = (
   engine: Engine,
   signal: AbortSignal,
-  { until, about }: { readonly until: string; readonly about: string },
+  { all, hours, about }: { readonly all: boolean; readonly hours: number; readonly about: string },
 ): Promise<unknown> =>
-  post(engine, { path: '/build/prune', query: { filters: { until: [until] } }, about }, signal)
+  post(engine, { path: '/build/prune', query: { all, filters: { until: [`${hours}h`] } }, about }, signal)

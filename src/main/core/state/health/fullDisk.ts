@@ -82,6 +82,16 @@ function suggestFix(
 ): Partial<Pick<Finding, 'remedy' | 'action'>> {
   if (details.disk === undefined) return {}
   const { parts, prunableBytes = 0, unlimitedLog } = details.disk
+  const prune = { kind: 'image.prune' as const, nodes: [id], ...defaultPruneOptions, typedName: '' }
+  const [largest] = parts
+  if (largest?.kind === 'buildCache' && largest.bytes > Math.max(prunableBytes, minUsefulBytes(details)))
+    return {
+      remedy: `Remove ${formatPreciseBytes(largest.bytes)} of build cache. The next build on ${name} will be slower.`,
+      action: {
+        label: `Remove build cache on ${name}`,
+        action: { ...prune, images: 'none', containers: false, networks: false, keepHours: 0 },
+      },
+    }
   const logs = parts.find(({ kind }) => kind === 'logs')
   if (logs?.largest && logs.largest.bytes > Math.max(prunableBytes, minUsefulBytes(details))) {
     if (unlimitedLog === undefined)
@@ -105,10 +115,7 @@ function suggestFix(
   if (prunableBytes > minUsefulBytes(details))
     return {
       remedy: `Remove ${formatPreciseBytes(prunableBytes)} of Docker data that no service needs.`,
-      action: {
-        label: `Free space on ${name}`,
-        action: { kind: 'image.prune', nodes: [id], ...defaultPruneOptions, typedName: '' },
-      },
+      action: { label: `Free space on ${name}`, action: prune },
     }
   const dockerBytes = parts.reduce((sum, { bytes }) => sum + bytes, 0)
   const otherBytes = (details.usedBytes ?? 0) - dockerBytes

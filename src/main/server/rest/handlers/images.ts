@@ -103,7 +103,7 @@ const describeSpace = ({
 }: NodeSpace): z.infer<typeof nodeUsage> => ({
   node: hostname,
   imageBytes,
-  buildCacheBytes: buildCache.idle.sizeBytes + buildCache.recent.sizeBytes,
+  buildCacheBytes: buildCache.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
   endedContainerBytes: containers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
 })
 
