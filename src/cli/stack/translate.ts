@@ -3,7 +3,12 @@ import { variablesOf } from '../../main/core/compose/load/loadFiles.ts'
 import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
 import { resolveProject } from '../../main/core/compose/resolve/resolveProject.ts'
-import { OVERRIDE_CHOICE, PROJECT_KEY, REGISTRY_CHOICE } from '../../shared/compose/projectRecord.ts'
+import {
+  BUILD_NODE_CHOICE,
+  OVERRIDE_CHOICE,
+  PROJECT_KEY,
+  REGISTRY_CHOICE,
+} from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Adaptation, ComposeProblem, StackSource } from '../../shared/model/swarm/stack.ts'
 import type { Project } from './readProject.ts'
@@ -22,10 +27,11 @@ export async function translate(
     const [, id = text, way = '', value] = /^([^=]+)=([^:]+)(?::(.*))?$/s.exec(text) ?? []
     return [id, { way, ...(value !== undefined && { text: value }) }] as const
   })
-  const { registry } = options
+  const { registry, buildOn } = options
   const choices = {
     ...project.choices,
     ...(registry !== undefined && { [REGISTRY_CHOICE]: { text: registry === 'none' ? '' : registry } }),
+    ...(buildOn !== undefined && { [BUILD_NODE_CHOICE]: { text: buildOn === 'auto' ? '' : buildOn } }),
     ...Object.fromEntries(chosen),
   }
   const { source, adaptations, problems } = await client.stacks.adapt(

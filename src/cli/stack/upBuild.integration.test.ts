@@ -113,6 +113,32 @@ test('names changed settings in brief, a note only once, and never a build', asy
   expect(plan + output + reverted).not.toContain('_build')
 })
 
+test('refuses an unknown build node, and stores another without a build or a restart', async () => {
+  const { engine, run, report, countRevisions } = await start()
+  const name = (await report('up')).plan?.builds?.[0]?.node ?? ''
+  expect(await run(1, 'up --build-on typo')).toMatch(/build node typo is not in the swarm[^]*--build-on NODE/)
+  for (const [flag, revisions] of [
+    [` --build-on ${name}`, 2],
+    ['', 2],
+    [' --build-on auto', 3],
+  ] as const) {
+    expect((await report(`up${flag}`)).deploy?.detail).toBe('No changes')
+    expect(await countRevisions()).toBe(revisions)
+  }
+  expect(engine.builds).toHaveLength(1)
+})
+
+test.each([
+  ['exit code: 137', /killed on \S+, probably because memory ran out.*--build-on NODE/s],
+  ['signal: killed', /probably because memory ran out/],
+  ['no space left on device', /docker builder prune --all.*--build-on NODE/s],
+  ['exit code: 1', /^(?!.*(memory|--build-on))/s],
+])('explains a build that fails with “%s”', async (reason, advice) => {
+  const { engine, run } = await start()
+  engine.duringBuild = () => Promise.reject(new Error(`process "make" did not complete: ${reason}`))
+  expect(await run(1, 'up')).toMatch(advice)
+})
+
 test('changes no service if a build or a rebuild gives the same image', async () => {
   const { engine, run, write, report } = await start()
   expect(await run(0, 'up --quiet')).toBe('')

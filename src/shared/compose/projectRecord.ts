@@ -10,6 +10,8 @@ export const PROJECT_KEY = 'x-swarmdeck'
 export const UNBUILT_IMAGE = 'swarmdeck.invalid/unbuilt'
 /** The ID of the choice whose `text` is the registry for built images. */
 export const REGISTRY_CHOICE = 'registry'
+/** The ID of the choice whose `text` is the hostname or ID of the node that builds the images. */
+export const BUILD_NODE_CHOICE = 'buildOn'
 /** The ID of the choice that includes (`in`) or leaves out (`out`) the implicit override file. */
 export const OVERRIDE_CHOICE = 'override'
 /** The ID of the choice that is `on` if the last command named the override file, which then is included. */

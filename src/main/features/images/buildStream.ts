@@ -15,6 +15,7 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { startBuild, startPush } from '../../core/docker/api/builds.ts'
 import { createBuildMask, type BuildValues } from './buildMask.ts'
 import type { BuildProgress } from './buildProgress.ts'
+import { BUILD_NODE_HINT } from './chooseBuildNode.ts'
 import type { BuildSession } from './session/buildSession.ts'
 import type { UploadOptions } from './session/contextUpload.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
@@ -193,10 +194,13 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
   const registryError = registryFailure(text, node)
   if (registryError !== null) return registryError
   if (/no space left on device/i.test(`${text} ${step?.output.join(' ') ?? ''}`))
-    return new AppError('build.failed', 'The build failed because the build node’s disk is full.', {
-      hint: 'Free up space on the Images page, or build on another node.',
+    return new AppError('build.failed', `The build failed because the disk of ${node} is full.`, {
+      hint: `Free up space on the Images page. ${BUILD_NODE_HINT}`,
     })
-  if (step === null) return new AppError('build.failed', `The build failed: ${text}.`)
+  const killed = /(?:exit code: 137|signal: killed)$/.test(text) && {
+    hint: `The step was killed on ${node}, probably because memory ran out. Add swap, or build on a node with more memory. ${BUILD_NODE_HINT}`,
+  }
+  if (step === null) return new AppError('build.failed', `The build failed: ${text}.`, { ...killed })
   const [, number = '', instruction = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
   const stepLabel = number === '' ? instruction : `Step ${number} (${instruction.slice(0, 120)})`
   const cause = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
@@ -206,7 +210,7 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
     step.output.length === 0 ? findPullHint(text) : `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}`
   return new AppError('build.failed', `${stepLabel} ${failure}: ${cause}.`, {
     details: { step: number, instruction, output: step.output },
-    ...(hint !== undefined && { hint }),
+    ...(killed || (hint !== undefined && { hint })),
   })
 }
 

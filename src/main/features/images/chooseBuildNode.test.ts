@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
-import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { GIB } from '../../../shared/util/unitSizes.ts'
+import { manager, nodeOf } from '../../../testing/services/swarmFixtures.ts'
 import { chooseBuildNode, type BuilderCriteria } from './chooseBuildNode.ts'
 
 const nodes = [
@@ -39,4 +41,23 @@ it('prefers the selected node, then the node with the build cache, the least loa
   expect(chosen({ builtOn: idOf('node4'), metrics })).toBe('node2')
   expect(chosen({})).toBe('node1')
   expect(() => chosen({ buildOn: 'node4' })).toThrow('The build node node4 is down.')
+})
+
+it('without metrics, prefers the largest and then the oldest worker whose image the manager can get', () => {
+  const chosen = (older: Partial<SwarmNode>, linked = ['m', 'newer', 'older'], builtOn = ''): string => {
+    const swarm = [
+      manager('m', { memoryBytes: 16 * GIB }),
+      nodeOf('newer', { memoryBytes: 2 * GIB + 4096, createdAt: '2026-02-01T00:00:00Z' }),
+      nodeOf('older', { memoryBytes: 2 * GIB, createdAt: '2026-01-01T00:00:00Z', ...older }),
+    ]
+    const criteria = { ...defaults, builtOn, connected: 'id-m', linked: linked.map((name) => `id-${name}`) }
+    return chooseBuildNode(swarm, criteria).node.hostname
+  }
+  expect(chosen({})).toBe('older')
+  expect(chosen({ memoryBytes: GIB })).toBe('newer')
+  expect(chosen({ architecture: 'riscv64' })).toBe('newer')
+  expect(chosen({ availability: 'drain' })).toBe('newer')
+  expect(chosen({}, ['m'])).toBe('m')
+  expect(chosen({}, ['newer', 'older'])).toBe('m')
+  expect(chosen({}, undefined, 'id-m')).toBe('m')
 })

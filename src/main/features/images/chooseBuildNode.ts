@@ -1,6 +1,9 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { GIB } from '../../../shared/util/unitSizes.ts'
+
+export const BUILD_NODE_HINT = 'To choose another node, change the setting “Build node”.'
 
 export interface BuilderCriteria {
   /** The ID or hostname of the build node that the user chose. If empty, Swarmdeck chooses a node. */
@@ -11,6 +14,8 @@ export interface BuilderCriteria {
   readonly connected: string | undefined
   /** The latest metrics of each node. Empty if metrics are not being collected. */
   readonly metrics: readonly NodeMetrics[]
+  /** IDs of the nodes that responded and can exchange images. */
+  readonly linked?: readonly string[]
 }
 
 export interface Builder {
@@ -22,20 +27,14 @@ export interface Builder {
 /** Throws AppError `input.invalid` if the chosen node cannot build, or `engine.conflict` if no node can. */
 export function chooseBuildNode(
   nodes: Iterable<SwarmNode>,
-  { buildOn, builtOn, connected, metrics }: BuilderCriteria,
+  { buildOn, builtOn, connected, metrics, linked = [] }: BuilderCriteria,
 ): Builder {
   const all = [...nodes]
   if (buildOn !== '') {
     const chosen = all.find(({ id, hostname }) => id === buildOn || hostname === buildOn)
     // Drained nodes are allowed, because a node may be reserved for builds.
     if (chosen?.state === 'ready') return { node: chosen, reason: 'This is the selected build node.' }
-    throw new AppError(
-      'input.invalid',
-      chosen === undefined
-        ? 'The node that builds this app is no longer in the swarm.'
-        : `The build node ${chosen.hostname} is ${chosen.state}.`,
-      { field: 'buildOn', hint: 'Choose another node, or let Swarmdeck pick one with free capacity.' },
-    )
+    throw buildNodeError(chosen?.hostname ?? buildOn, `is ${chosen?.state ?? 'not in the swarm'}`)
   }
   const ready = all.filter(({ state, availability }) => state === 'ready' && availability === 'active')
   const previousBuilder = ready.find(({ id }) => id === builtOn)
@@ -49,8 +48,27 @@ export function chooseBuildNode(
   const fallbackNode = ready.find(({ id }) => id === connected) ?? ready[0]
   if (fallbackNode === undefined)
     throw new AppError('engine.conflict', 'No node in this swarm is both ready and active.')
-  return { node: fallbackNode, reason: '' }
+  // The manager may already have tasks, so it must be able to receive and run the worker's image.
+  const [worker] = ready
+    .filter((node) => node.role === 'worker' && hasSamePlatform(node, fallbackNode))
+    .filter(({ id }) => linked.includes(id) && linked.includes(fallbackNode.id))
+    // The order depends only on the swarm, so that every installation finds the cache of the last build.
+    .sort(
+      (a, b) =>
+        Math.round(b.memoryBytes / GIB) - Math.round(a.memoryBytes / GIB) ||
+        Date.parse(a.createdAt) - Date.parse(b.createdAt),
+    )
+  return { node: worker ?? fallbackNode, reason: '' }
 }
+
+export const hasSamePlatform = (a: SwarmNode, b: SwarmNode): boolean =>
+  a.os === b.os && a.architecture === b.architecture
+
+export const buildNodeError = (name: string, problem: string): AppError =>
+  new AppError('input.invalid', `The build node ${name} ${problem}.`, {
+    field: 'buildOn',
+    hint: BUILD_NODE_HINT,
+  })
 
 /** Multiplies free CPU cores by free memory, because a build needs both. Returns 0 if unknown. */
 function freeCapacityOf({ id }: SwarmNode, metrics: readonly NodeMetrics[]): number {

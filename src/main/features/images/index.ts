@@ -33,7 +33,7 @@ export {
 } from './buildContext.ts'
 export { buildDockerfile } from './buildImage.ts'
 export { buildOnNode, toUniqueTag, type BuildFunction } from './buildOnNode.ts'
-export { chooseBuildNode, type Builder } from './chooseBuildNode.ts'
+export { buildNodeError, chooseBuildNode, hasSamePlatform, type Builder } from './chooseBuildNode.ts'
 export {
   copyImage,
   describeDistribution,

@@ -31,7 +31,7 @@ import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevisio
 import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
-export { readNodeImages } from './build/locateImages.ts'
+export { listLinkedNodes, readNodeImages } from './build/locateImages.ts'
 export { hasStackServices }
 export type { FailedDeploy } from './revisions/appliedRevision.ts'
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'

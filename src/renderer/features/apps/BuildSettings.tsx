@@ -75,7 +75,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       isReady={form.isDirty || secrets !== initialSecrets}
     >
       <Select
-        label="Node"
+        label="Build node"
         description="Where the image is built."
         data={[
           { value: '', label: 'Automatic (prefers the node with the build cache)' },

@@ -32,7 +32,7 @@ import { unquoteValues } from './service/values.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptNetwork } from './topLevel/networks.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
-import { chooseFiles, chooseProfiles, proposeRegistry, writeRecord } from './topLevel/project.ts'
+import { chooseFiles, chooseProfiles, proposeBuildSettings, writeRecord } from './topLevel/project.ts'
 import { adaptFileObject } from './topLevel/secretsAndConfigs.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
 
@@ -181,7 +181,7 @@ const listDefinitions = (section: YAMLMap | null): Pair[] =>
 function recordProject(top: RuleContext, variables: Record<string, string>): void {
   const { origin, isLocal, conversion, source, compose, choices, problems, notes, root, deployed } = top.stack
   const builds = conversion ? [] : [...top.stack.builds]
-  if (builds.length > 0) proposeRegistry(top)
+  if (builds.length > 0) proposeBuildSettings(top)
   writeRecord(root, {
     origin,
     translator: TRANSLATOR_VERSION,

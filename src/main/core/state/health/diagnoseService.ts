@@ -39,7 +39,7 @@ export function diagnoseService(service: Service, state: ClusterState, mayScan: 
     const canResume = service.health === 'paused' && service.running >= service.desired
     return { action: reason.needsRestart || canResume ? offerRestart(name) : null }
   }
-  return diagnoseKill(service, state) ?? { action: suggestRollbackOrRestart(service, state) }
+  return { action: suggestRollbackOrRestart(service, state), ...diagnoseKill(service, state) }
 }
 
 const offerRestart = (name: string): Finding['action'] => ({
@@ -112,8 +112,8 @@ const diagnoseAddresses = memoize(
 function diagnoseKill({ id, reason }: Service, state: ClusterState): Diagnosis | null {
   if (reason?.isKilled !== true) return null
   const kills = state.pressures?.find((each) => each.kind === 'outOfMemory' && each.id === id)
-  const description = kills && describePressure(kills, state)
-  return description?.action ? { remedy: description.remedy, action: description.action } : null
+  const { remedy, action } = (kills && describePressure(kills, state)) ?? {}
+  return remedy ? { remedy, ...(action && { action }) } : null
 }
 
 /** Suggests a rollback if a recent update may have caused the problem, and a restart if Swarm has given up. */

@@ -8,6 +8,7 @@ import type { ClusterState } from '../clusterState.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { describeFullDisk, type DiskContents } from './fullDisk.ts'
 import { clusterHealth } from './health.ts'
+import { describePressure } from './resourcePressure.ts'
 import { describeTaskFailure } from './taskFailure.ts'
 
 function findProblem(fields: Partial<Service>, tasks: Task[], more: Partial<ClusterState> = {}) {
@@ -38,6 +39,20 @@ it.each([
   ['nginx:1@sha256:ab', 'No such image', undefined],
 ])('for %s and “%s”, offers %s', (image, error, kind) => {
   expect(findProblem({ running: 0, image }, [failed(error, image)])?.action?.action.kind).toBe(kind)
+})
+
+it('blames the node for the kill of a service that has no memory limit', () => {
+  const service = sampleService()
+  const pressures = [{ kind: 'outOfMemory', id: service.id, amount: 1, left: 0 }] as const
+  const describeKill = (memoryLimit?: number) =>
+    describePressure(
+      pressures[0],
+      sampleState({ services: [{ ...service, ...(memoryLimit && { memoryLimit }) }] }),
+    )
+  expect(describeKill()?.because).toContain('the node had no memory left')
+  expect(describeKill(MIB)?.because).toContain('the memory limit was reached')
+  const killed = sampleTask({ state: 'failed', error: 'task: non-zero exit (137)', exitCode: 137 })
+  expect(findProblem({ running: 0 }, [killed], { pressures })?.remedy).toContain('Add memory or swap')
 })
 
 it('offers a rollback only after a recent update', () => {
@@ -107,6 +122,7 @@ describe('a task that waits for a port during an update', () => {
 const logs = (mib: number): DiskContents['parts'] => [
   { kind: 'logs', bytes: mib * MIB, largest: { name: 'web.1', bytes: mib * MIB } },
 ]
+const cache = { kind: 'buildCache', bytes: 400 * MIB, largest: null } as const
 const unlimitedLog = { service: 'web', logging: null }
 
 it.each([
@@ -116,7 +132,9 @@ it.each([
     { parts: logs(600), prunableBytes: 50 * MIB, unlimitedLog },
   ],
   ['Remove 500 MiB', 'image.prune', { parts: logs(50), prunableBytes: 500 * MIB, unlimitedLog }],
-  ['recreate the container web.1', undefined, { parts: logs(600) }],
+  ['Remove 400 MiB of build cache', 'image.prune', { parts: [cache, ...logs(50)], unlimitedLog }],
+  ['Remove 500 MiB of Docker data', 'image.prune', { parts: [cache], prunableBytes: 500 * MIB }],
+  ['recreate the container web.1', undefined, { parts: [...logs(600), cache] }],
   [
     'Docker does not manage use about 999 MiB',
     undefined,

@@ -115,10 +115,15 @@ const descriptions: Record<
     because: 'the node has not renewed it on time',
     remedy: `Check that ${name} can reach the managers on TCP port 2377. Without a valid certificate, the node will drop out of the swarm.`,
   }),
-  outOfMemory: (name, { amount }, service) => ({
+  outOfMemory: (name, { amount, memoryLimit }, service) => ({
     text: `${name} ran out of memory`,
-    because: `the kernel killed ${amount === 1 ? 'a process' : `${amount} processes`} when the memory limit was reached`,
-    ...suggestDoubling(service, 'memory'),
+    because: `the kernel killed ${amount === 1 ? 'a process' : `${amount} processes`} when ${(memoryLimit ?? service?.memoryLimit) ? 'the memory limit was reached' : 'the node had no memory left'}`,
+    ...(service?.memoryLimit
+      ? suggestDoubling(service, 'memory')
+      : {
+          remedy:
+            'Add memory or swap to the node, limit the memory of its services, or move tasks and builds to another node.',
+        }),
   }),
 }
 

@@ -22,7 +22,8 @@ import { inheritedLabels } from '../previewEnvironments/inheritedSettings.ts'
 import { detectAppData } from '../detectors/persistentData.ts'
 import { getDefaultRegistry } from '../registry/builtInRegistry.ts'
 import type { AppTools } from '../appTools.ts'
-import { chooseBuildNode, type Builder, imageName } from '../../images/index.ts'
+import { chooseBuildNode, type Builder, hasSamePlatform, imageName } from '../../images/index.ts'
+import { listLinkedNodes, readNodeImages } from '../../stacks/index.ts'
 
 export interface DeployPlan {
   /** The deploy action, with defaults filled in for a new app. */
@@ -153,15 +154,15 @@ export async function planDeploy(
     ...(needsPort && { publishedPort: input.publishedPort ?? findFreePort(services) }),
     ...(existing === undefined ? { volumes, replicas, domain } : {}),
   }
-  const builder = chooseBuilder(action, currentRecord, state, tools)
+  let builder = chooseBuilder(action, currentRecord, state, tools)
+  // Without a selected node, an earlier build or metrics, only a request shows which workers are reachable.
+  if (builder.reason === '') {
+    const linked = listLinkedNodes(await readNodeImages([...state.nodes.values()], tools, signal))
+    builder = chooseBuilder(action, currentRecord, state, tools, linked)
+  }
   const { node } = builder
   const others = [...state.nodes.values()].filter(
-    ({ id, state: condition, availability, os, architecture }) =>
-      id !== node.id &&
-      condition === 'ready' &&
-      availability === 'active' &&
-      os === node.os &&
-      architecture === node.architecture,
+    (each) => each !== node && each.state === 'ready' && each.availability === 'active',
   )
   const registry = (action.registry ?? currentRecord?.registry ?? '') || getDefaultRegistry(services, node)
   return {
@@ -181,7 +182,7 @@ export async function planDeploy(
     },
     currentRecord,
     builder,
-    otherNodes: others,
+    otherNodes: others.filter((each) => hasSamePlatform(each, node)),
     registry,
     image: `${imageName(app, registry)}:${action.commit.slice(0, 12)}`,
     resources: await resolveAppResources(
@@ -206,10 +207,12 @@ export const chooseBuilder = (
   record: AppRecord | null,
   state: ClusterState,
   tools: Pick<AppTools, 'nodeMetrics'>,
+  linked: readonly string[] = [],
 ) =>
   chooseBuildNode(state.nodes.values(), {
     buildOn: buildOn ?? record?.buildOn ?? '',
     builtOn: record?.builtOn ?? '',
     connected: state.info?.nodeId,
     metrics: tools.nodeMetrics(),
+    linked,
   })

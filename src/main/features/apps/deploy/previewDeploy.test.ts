@@ -1,3 +1,4 @@
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { afterEach, expect, test } from 'vitest'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -54,6 +55,19 @@ const preview = (
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
+
+test.each([
+  [['id-node1', 'id-node2'], 'node2'],
+  [['id-node1'], 'node1'],
+])('without metrics, a new app that can reach %j is built on %s', async (reachable, hostname) => {
+  fake = await fakeEngine(() => ({ body: [] }))
+  const host = { ...fakeHost({ engine: fake.engine }), listen: () => Promise.reject(new Error('unused')) }
+  const nodeHost = async (id: string) =>
+    reachable.includes(id) ? host : Promise.reject(new Error('refused'))
+  const action = deployAction({ address: { domains: [] } })
+  const plan = await planDeploy(fake.engine, action, { ...createTools([]), nodeHost }, signal)
+  expect(plan.builder.node.hostname).toBe(hostname)
+})
 
 test('a domain requires Traefik, which is set up first if its settings are provided', async () => {
   await expect(preview()).rejects.toThrow('Cannot route returns.lab')

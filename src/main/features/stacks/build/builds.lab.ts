@@ -103,7 +103,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
 
   test('builds only what changed, and changes nothing if a build fails or is canceled', async () => {
     const project = create('notes')
-    expect(await succeed(project.run('up --dry-run'))).toContain('+ image for web  # Will be built on node1')
+    expect(await succeed(project.run('up --dry-run'))).toContain('+ image for web  # Will be built on node2')
     expect(await countImages(1, 'notes')).toBe(0)
 
     const first = await succeed(project.run('up'))
@@ -160,7 +160,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     project.write(files)
     // Each command starts with an empty cache, so it must ask the nodes which layers they have.
     expect(await succeed(project.run('up --progress plain', { env: { GREETING: 'hello' } }))).toContain(
-      'Sent a small change to node2',
+      'Sent a small change to node1',
     )
     expect(await page('greeting.txt')).toBe('hello')
 
@@ -170,6 +170,23 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
     expect(await succeed(project.run('up', { env: { GREETING: 'hello' } }))).toContain('No changes')
     await succeed(project.run('rollback notes'))
     expect(await page('index.html')).toBe('web 1.0')
+  })
+
+  test('builds on a reachable worker, or on the chosen node even if it is drained', async () => {
+    const project = create('chosen')
+    const findBuilder = async (nodes?: number[]) =>
+      /Will be built on (\w+)/.exec(await succeed(project.run('up --dry-run', labTerminal(lab, nodes))))?.[1]
+    expect([await findBuilder([1]), await findBuilder([1, 3])]).toEqual(['node1', 'node3'])
+
+    await docker(1, 'node update --availability drain node3')
+    await succeed(project.run('up --build-on node3'))
+    expect(Object.keys(await visit())).toEqual([expect.stringMatching(/1|2/)])
+    project.write({ 'web/Dockerfile': `${DOCKERFILE}RUN sh -c 'kill -9 $$' || exit\n` })
+    expect((await project.run('up')).err).toMatch(/killed on node3, probably because memory[^]*--build-on/)
+    expect((await project.run('up', labTerminal(lab, [1, 2]))).err).toContain(
+      'The build node node3 cannot be used (its host key is not trusted yet)',
+    )
+    expect(await succeed(project.run('up --dry-run --build-on auto'))).toContain('Will be built on node2')
   })
 
   test('runs after a drain and on a new node, and names a node that it cannot reach', async () => {
@@ -249,7 +266,7 @@ describe.skipIf(!canStartLab)('a project with a built image', () => {
   test('changes nothing if a node with a task does not get the image, until it is drained', async () => {
     const project = create('partial')
     project.write({ 'compose.yaml': compose(', mode: global') })
-    await succeed(project.run('up'))
+    await succeed(project.run('up --build-on node1'))
     await editKeys('s/^/permitlisten="1" /')
     onTestFinished(async () => void (await editKeys('s/^permitlisten="1" //')))
     project.write({ 'web/page.txt': 'two' })

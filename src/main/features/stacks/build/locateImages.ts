@@ -92,6 +92,9 @@ export async function readNodeImages(
 export const listAllImages = (found: NodeImages): Image[] =>
   [...found.values()].flatMap((each) => (typeof each === 'string' ? [] : each.images))
 
+export const listLinkedNodes = (found: NodeImages): string[] =>
+  [...found].flatMap(([id, each]) => (typeof each === 'object' && each.canTunnel ? id : []))
+
 /** @param deployed the references with which running services use each tag, in case no node that responds has it */
 export function locateImages(
   services: readonly NamedSpec[],

@@ -1,5 +1,6 @@
 // Plans which of a stack's images must be built, and which must be copied to more nodes.
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { BUILD_NODE_CHOICE, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
@@ -9,7 +10,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { chooseBuildNode } from '../../images/index.ts'
+import { buildNodeError, chooseBuildNode, hasSamePlatform } from '../../images/index.ts'
 import type { PlanDeps, PlanOptions } from '../plan/createDeployPlan.ts'
 import { lookUpImages } from '../plan/lookUpImages.ts'
 import { COPIES_LABEL, listHiddenCopies, warnAboutHiddenCopies } from './hiddenCopies.ts'
@@ -17,6 +18,7 @@ import {
   describeLostTasks,
   listAllImages,
   listEligibleNodes,
+  listLinkedNodes,
   locateImages,
   readNodeImages,
   withBuildConstraint,
@@ -50,7 +52,7 @@ interface BuiltImagesPlan extends ImageWork {
 /** Adds each built image to `deps.imageCache`, so that nothing looks for it in a registry. */
 export async function planBuiltImages(
   requests: StackRequests,
-  { builds = [], rebuild = false }: Pick<PlanOptions, 'builds' | 'rebuild'>,
+  { builds = [], rebuild = false, source }: Pick<PlanOptions, 'builds' | 'rebuild' | 'source'>,
   deps: PlanDeps,
   signal: AbortSignal,
 ): Promise<BuiltImagesPlan> {
@@ -72,6 +74,10 @@ export async function planBuiltImages(
   const isMissing = (image: string): boolean =>
     lookups.get(image)?.failure !== undefined ||
     located.some(({ requested, holders }) => requested === image && holders.length === 0)
+  const buildOn = readProjectRecord(source)?.choices[BUILD_NODE_CHOICE]?.text?.trim() ?? ''
+  // A mistyped name must not be stored, even if nothing needs a build now.
+  const isKnown = buildOn === '' || nodes.some(({ id, hostname }) => [id, hostname].includes(buildOn))
+  if (builds.length > 0 && !isKnown) throw buildNodeError(buildOn, 'is not in the swarm')
   const planned = builds
     .filter(({ image }) => rebuild || isMissing(image))
     .map((build) => {
@@ -81,7 +87,7 @@ export async function planBuiltImages(
       )
       const labels: PlannedBuild['labels'] =
         hashes.length === 0 ? {} : { [COPIES_LABEL]: [...new Set(hashes)].toSorted().join() }
-      return { ...build, node: chooseNode(users, state, found), pullsBases: rebuild, labels }
+      return { ...build, node: chooseNode(users, buildOn, state, found), pullsBases: rebuild, labels }
     })
 
   const existing = located.filter(({ requested }) => !planned.some(({ image }) => image === requested))
@@ -137,23 +143,28 @@ const describeReuse = ({ services, settings }: ImageBuild): PlanFinding => ({
 /** Prefers a node that can run the services, so that the image has their platform. */
 function chooseNode(
   services: readonly NamedSpec[],
+  buildOn: string,
   { nodes, info }: ClusterState,
   found: NodeImages,
 ): SwarmNode {
+  // Without metrics, the choice is the same each time, so a build finds the cache of the last one.
+  const linked = listLinkedNodes(found)
+  const criteria = { buildOn, builtOn: '', connected: info?.nodeId, metrics: [], linked }
+  if (buildOn !== '') {
+    const { node } = chooseBuildNode(nodes.values(), criteria)
+    const [images, hosts] = [found.get(node.id), listEligibleNodes(services, [...nodes.values()])]
+    if (typeof images === 'string') throw buildNodeError(node.hostname, `cannot be used (${images})`)
+    if (hosts.length === 0 || hosts.some((each) => hasSamePlatform(each, node))) return node
+    const names = formatList(services.map(({ name }) => name))
+    throw buildNodeError(node.hostname, `runs ${node.os}/${node.architecture}, unlike the nodes of ${names}`)
+  }
   const reachable = [...nodes.values()].filter(({ id }) => typeof found.get(id) === 'object')
-  if (reachable.length === 0)
+  if (reachable[0] === undefined)
     throw new AppError('engine.conflict', 'Swarmdeck cannot reach a node that could build the images.', {
       hint: 'Check the connections to the nodes.',
     })
   const eligible = listEligibleNodes(services, reachable)
-  // Without metrics, the choice is the same each time, so a build finds the cache of the last one.
-  const criteria = {
-    buildOn: eligible.length > 0 ? '' : (reachable[0]?.id ?? ''),
-    builtOn: '',
-    connected: info?.nodeId,
-    metrics: [],
-  }
-  return chooseBuildNode(eligible.length > 0 ? eligible : reachable, criteria).node
+  return eligible.length > 0 ? chooseBuildNode(eligible, criteria).node : reachable[0]
 }
 
 function withFutureLabels(node: SwarmNode, images: readonly LocatedImage[]): SwarmNode {

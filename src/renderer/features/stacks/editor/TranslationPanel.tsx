@@ -1,7 +1,7 @@
 // Shows the decisions in the translation of a Compose project. The mechanical changes are folded.
 import { Button, Select, Switch, TextInput } from '@mantine/core'
 import { Link } from 'react-router'
-import { REGISTRY_CHOICE } from '../../../../shared/compose/projectRecord.ts'
+import { BUILD_NODE_CHOICE, REGISTRY_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import type { Adaptation, AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
 import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { address } from '../../../api/pageUrls.ts'
@@ -29,9 +29,9 @@ export function TranslationPanel(props: TranslationPanelProps) {
     ...adaptations.filter(isRefusedService),
     ...adaptations.filter(({ effect }) => effect === 'asked'),
   ]
-  const registry = adaptations.filter(({ id }) => id === REGISTRY_CHOICE)
+  const builds = adaptations.filter(({ id }) => id === BUILD_NODE_CHOICE || id === REGISTRY_CHOICE)
   const warnings = adaptations.filter((each) => each.effect === 'refused' && !isRefusedService(each))
-  const changes = adaptations.filter((each) => ![...decisions, ...registry, ...warnings].includes(each))
+  const changes = adaptations.filter((each) => ![...decisions, ...builds, ...warnings].includes(each))
   const renderList = (label: string, items: readonly Adaptation[]) =>
     items.length > 0 && (
       <ul aria-label={label}>
@@ -61,9 +61,9 @@ export function TranslationPanel(props: TranslationPanelProps) {
         {changes.length > 0 && (
           <Details label="Automatic changes">{renderList('Automatic changes', changes)}</Details>
         )}
-        {registry.length > 0 && (
-          <Details label="Registry" forceOpen={Boolean(registry[0]?.text)}>
-            {renderList('Registry', registry)}
+        {builds.length > 0 && (
+          <Details label="Build node and registry" forceOpen={builds.some(({ text }) => text)}>
+            {renderList('Build node and registry', builds)}
           </Details>
         )}
       </div>

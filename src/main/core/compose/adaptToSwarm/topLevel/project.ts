@@ -1,6 +1,7 @@
-// The rules for a project as a whole: its override file, its profiles, its registry and its record.
+// The rules for a project as a whole: its override file, its profiles, its builds and its record.
 import { Pair, YAMLMap, type Node } from 'yaml'
 import {
+  BUILD_NODE_CHOICE,
   NAMED_OVERRIDE_CHOICE,
   OVERRIDE_CHOICE,
   PROJECT_KEY,
@@ -74,7 +75,16 @@ export function chooseProfiles(top: RuleContext): void {
   })
 }
 
-export function proposeRegistry(top: RuleContext): void {
+export function proposeBuildSettings(top: RuleContext): void {
+  top.propose({
+    key: BUILD_NODE_CHOICE,
+    effect: 'changed',
+    title: 'Build node',
+    reason:
+      'A build shares the node’s memory and disk with its services. Enter a hostname, or leave it empty to prefer a worker.',
+    switchable: false,
+    text: '',
+  })
   top.propose({
     key: REGISTRY_CHOICE,
     effect: 'changed',
