@@ -19,10 +19,10 @@ export const engines = [
 type Engine = (typeof engines)[number]
 
 /**
- * This file runs alone. Traefik has two seconds to stop routing to a task that is shutting down, and can miss
+ * These files run alone. Traefik has two seconds to stop routing to a task that is shutting down, and can miss
  * that deadline if other jobs saturate the CPU.
  */
-const TIMING_SENSITIVE_FILE = 'src/main/features/apps/traefik.lab.ts'
+const TIMING_SENSITIVE_FILES = ['src/main/features/apps/traefik.lab.ts', 'src/cli/stack/noDowntime.lab.ts']
 
 interface FileOptions {
   readonly tag?: string
@@ -52,7 +52,7 @@ export function fileJob(
     name,
     // Estimate one second per line of the test file. Use three seconds per line if it starts labs or databases.
     estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
-    slots: file === TIMING_SENSITIVE_FILE ? Number.MAX_SAFE_INTEGER : 1,
+    slots: TIMING_SENSITIVE_FILES.includes(file) ? Number.MAX_SAFE_INTEGER : 1,
     run: async () => {
       if (storage === 'incremental' && !isOnPath('micromamba')) return skipped
       if (isSpec(file)) await run.build()

@@ -9,7 +9,7 @@ import { getLinks } from '../../shared/state/legacyText.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
 import { toProjectNames } from './formatProjectPlan.ts'
-import { findLiveRevision } from './history.ts'
+import { findLiveRevision, suggestRollback } from './history.ts'
 import { canConfirm, showPlan } from './plan.ts'
 import { createProgressPrinter } from './progressPrinter.ts'
 import type { Report } from './report.ts'
@@ -117,14 +117,13 @@ async function showResult(
     terminal.err(
       'Docker will continue to roll out the changes it has already accepted. Check progress with swarmdeck status.',
     )
-  if (result.state === 'rolledBack')
-    terminal.err('The failed services were rolled back. Other changes remain applied.')
   if (terminal.interrupt.aborted) return 1
   report.failedTasks = await readFailedTasks(session, plan, result)
   for (const { task, error, healthCheck, log } of report.failedTasks) {
     terminal.err(`Task ${task}: ${error ?? 'failed'}`, ...log.map((line) => `  | ${line}`))
     if (healthCheck !== undefined) terminal.err(`  Last health check, ${healthCheck}`)
   }
+  if (result.downServices) await suggestRollback(session)
   return 1
 }
 
@@ -186,11 +185,11 @@ async function waitForDeploy(
     await client.actions.detach({ operationId: started.id })
     await watchUntil(() => false, {})
   }
-  const { state, steps, error } = operation
+  const { state, steps, error, downServices } = operation
   if (error !== null && isBeforeTurn(operation)) throw AppError.fromData(error)
   if (isBuildStopped && isBeforeTurn(operation)) throw new AppError('cancelled', 'The build was stopped.')
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
-  if (state !== 'stopped') return { state, steps, detail }
+  if (state !== 'stopped') return { state, steps, detail, downServices }
   if (wasAccepted && canDetach())
     return { state: 'detached', steps, detail: 'Docker accepted the changes and will continue to apply them' }
   if (deadline.aborted && !terminal.interrupt.aborted)

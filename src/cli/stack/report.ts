@@ -22,7 +22,9 @@ export interface Report {
   choices?: Adaptation[]
   changes?: boolean
   plan?: Pick<StackPlan, 'items' | 'builds' | 'findings' | 'dataRisks' | 'outageRisks'>
-  deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }
+  deploy?: Pick<Operation, 'detail' | 'steps' | 'downServices'> & {
+    readonly state: Operation['state'] | 'timedOut'
+  }
   failedTasks?: FailedTask[]
   health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>
   services?: (Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired' | 'nextRunAt'> & {

@@ -78,6 +78,8 @@ const projectRecord = z.object({
   leftOut: z.record(z.string(), z.array(z.string())).default({}),
   /** By service and target, the project's path that a volume or a path on the node stands for. */
   sources: z.record(z.string(), z.record(z.string(), z.string())).default({}),
+  /** The services whose Dockerfile has a `HEALTHCHECK`. */
+  imageChecks: z.array(z.string()).default([]),
   /** True if the project took over a stack that came from a conversion. */
   adopted: z.stringbool().optional(),
   /** By service. */

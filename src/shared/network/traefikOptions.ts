@@ -2,6 +2,9 @@
 // file, command-line arguments, environment variables.
 import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
+import type { ServiceSpec } from '../services/dockerSpec.ts'
+import { withPath } from '../util/json.ts'
+import { TASK_SWITCH_ARGS } from './proxyService.ts'
 
 /**
  * Keys look like `providers.swarm.network`. Keys from a configuration file keep their case, because they
@@ -57,4 +60,22 @@ const DEFAULT_CONFIG_PATHS = folders.flatMap((folder) =>
 export function getConfigPaths(args: readonly string[], env: readonly string[]): readonly string[] {
   const explicitPath = parseTraefikArgs(args).get('configfile') ?? parseTraefikEnv(env).get('configfile')
   return explicitPath === undefined ? DEFAULT_CONFIG_PATHS : [explicitPath, ...DEFAULT_CONFIG_PATHS]
+}
+
+/** Adds the missing `TASK_SWITCH_ARGS` to a Traefik that watches the swarm, or returns the same object. */
+export function withTaskSwitchOptions(spec: ServiceSpec, only = /./): ServiceSpec {
+  const { Command, Args, Env } = spec.TaskTemplate?.ContainerSpec ?? {}
+  const args = parseTraefikArgs([...(Command ?? []), ...(Args ?? [])])
+  const names = [...(args.size > 0 ? args : parseTraefikEnv(Env ?? [])).keys()]
+  const isV2 = names.includes('providers.docker.swarmmode')
+  if (!isV2 && !names.some((name) => /^providers\.swarm\b/.test(name))) return spec
+  const added = TASK_SWITCH_ARGS.filter((arg) => only.test(arg)).flatMap((arg) => {
+    const option = isV2 ? arg.replace('swarm.refresh', 'docker.swarmModeRefresh') : arg
+    const [name = '', value] = option.slice(2).split('=')
+    if (names.includes(name.toLowerCase())) return []
+    return args.size > 0 ? option : `TRAEFIK_${name.toUpperCase().replaceAll('.', '_')}=${value}`
+  })
+  const [field, written] = args.size > 0 ? ['Args', Args] : ['Env', Env]
+  if (added.length === 0) return spec
+  return withPath(spec, ['TaskTemplate', 'ContainerSpec', field], [...(written ?? []), ...added])
 }

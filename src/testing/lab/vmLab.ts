@@ -1,5 +1,5 @@
 // Helpers for tests on the virtual machine (e2e/lab/vm-lab.sh), whose kernel supports NFS and IPVS.
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -41,6 +41,17 @@ export const pipeToVm = (input: string | Buffer, ...args: string[]): string =>
     ],
     { encoding: 'utf8', input, stdio: 'pipe', timeout: 300_000 },
   ).trim()
+
+/** Forwards a socket on this computer to `HOST:PORT` in the VM's network, until the process is killed. */
+export const forwardToVm = (socketPath: string, target: string) =>
+  spawn(
+    'ssh',
+    [
+      ...['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null'].flatMap((option) => ['-o', option]),
+      ...['-qN', '-i', join(folder, 'id_ed25519'), '-L', `${socketPath}:${target}`, `root@${vmAddress}`],
+    ],
+    { stdio: 'ignore' },
+  )
 
 export const tryInVm = (...args: string[]): string => {
   try {

@@ -35,6 +35,7 @@ export interface StepStatus {
   readonly exitCode?: number
   readonly evidence?: string | undefined
   readonly failedServices?: string[]
+  readonly downServices?: string[]
   readonly hasNodeFault?: boolean
   /** Replaces the undo, if the action planned its changes late or ended without any. */
   readonly undo?: Action | null

@@ -18,6 +18,7 @@ export interface DockerfileStages {
   readonly usedImages: readonly string[]
   /** True if the Dockerfile replaces the base image's `ENTRYPOINT` or `CMD`. */
   readonly hasOwnCommand: boolean
+  readonly hasHealthCheck: boolean
   readonly copies: readonly DockerfileCopy[]
 }
 
@@ -29,6 +30,7 @@ interface Stage {
   readonly copies: Omit<DockerfileCopy, 'isUsed'>[]
   workdir: string | null
   hasOwnCommand: boolean
+  hasHealthCheck: boolean
 }
 
 /** Returns null if the Dockerfile does not have the target. The default target is the last stage. */
@@ -69,9 +71,11 @@ export function readDockerfileStages(
         copies: [],
         workdir: parent?.workdir ?? null,
         hasOwnCommand: parent?.hasOwnCommand ?? false,
+        hasHealthCheck: parent?.hasHealthCheck ?? false,
       })
     } else if (stage && keyword === 'WORKDIR') stage.workdir = resolvePath(stage.workdir, operands[0])
     else if (stage && (keyword === 'ENTRYPOINT' || keyword === 'CMD')) stage.hasOwnCommand = true
+    else if (stage && keyword === 'HEALTHCHECK') stage.hasHealthCheck = operands[0]?.toUpperCase() !== 'NONE'
     else if (stage && keyword === 'RUN')
       for (const word of words.filter((each) => /^--mount=(?!.*(from=|type=(?!bind)))/.test(each)))
         stage.copies.push({
@@ -93,6 +97,7 @@ export function readDockerfileStages(
     baseImage: built.baseImage,
     usedImages: [...used].map(({ baseImage }) => baseImage),
     hasOwnCommand: built.hasOwnCommand,
+    hasHealthCheck: built.hasHealthCheck,
     copies: stages.flatMap((stage) =>
       stage.copies.map(({ sources, destination }) => ({
         sources,

@@ -95,8 +95,11 @@ export class OperationList implements Listed {
       advice,
       links,
       failedServices,
+      downServices,
       hasNodeFault,
-    }: PollStatus & Pick<Operation, 'advice' | 'links'> & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
+    }: PollStatus &
+      Pick<Operation, 'advice' | 'links'> &
+      Partial<Pick<StepStatus, 'steps' | 'undo' | 'downServices'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)
@@ -123,6 +126,7 @@ export class OperationList implements Listed {
       ...(evidence !== undefined && { evidence: joinEvidence([before, { evidence }]) }),
       ...(advice !== undefined && { advice }),
       ...(failedServices !== undefined && { failedServices }),
+      ...(downServices !== undefined && { downServices }),
       ...(links !== undefined && { links }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,

@@ -14,7 +14,7 @@ import { createRuleContext, type AdaptContext, type AdaptOptions, type RuleConte
 import { keepConversion } from './service/adoptedConversion.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
-import { labelBuiltDatabase } from './service/builtImage.ts'
+import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
 import { adaptMounts, expandMounts } from './service/mounts.ts'
 import { adaptNetworking } from './service/networking.ts'
@@ -201,6 +201,9 @@ function recordProject(top: RuleContext, variables: Record<string, string>): voi
       })),
     ],
     ...top.stack.mountRecord,
+    imageChecks: [...top.stack.services].flatMap(([key, each]) =>
+      !conversion && readStages(each)?.hasHealthCheck ? key : [],
+    ),
     ...(deployed?.isConverted && { adopted: true }),
     builds: Object.fromEntries(builds),
   })

@@ -1,5 +1,5 @@
 // Checks a stack's services once more before a deploy succeeds. A service is not polled after it has converged,
-// so someone may have changed it while the others were still rolling out.
+// so someone may have changed it while the others were still rolling out. After a failure, finds those that are down.
 import { runsToCompletion } from '../../../../shared/model/swarm/service.ts'
 import { getPath } from '../../../../shared/util/json.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -24,7 +24,8 @@ export async function* confirmSpecs(
   const find = (engine: Engine, signal: AbortSignal) => findReplaced(engine, pending, signal)
   for await (const status of updates) {
     if (status.state !== 'converged') {
-      yield status
+      // An error in this check must not replace the deploy's result.
+      yield await withDownServices(status, tools, stop).catch(() => status)
       continue
     }
     const replaced = await runToEnd(retryRequest(tools, stop, find, CONNECTION_TIMEOUT_MS))
@@ -42,6 +43,16 @@ export async function* confirmSpecs(
         `Someone else changed or removed ${formatList(replaced.value)} during the deploy`,
       )
   }
+}
+
+async function withDownServices(status: StepStatus, tools: StepTools, stop: AbortSignal) {
+  if (!['failed', 'paused', 'rolledBack'].includes(status.state)) return status
+  const failed = status.steps.flatMap(({ state, facts }) => (state === 'failed' && facts?.services) || [])
+  const found = await listServices(await tools.engine(stop), stop, { status: true })
+  const stopped = found.map((each) => normalizeService(each)).filter(({ running }) => running === 0)
+  const down = failed.filter((name) => stopped.some((each) => each.name === name && !runsToCompletion(each)))
+  const detail = `${formatList(down)} ${down.length === 1 ? 'is' : 'are'} down. ${status.detail}`
+  return down.length === 0 ? status : { ...status, detail, downServices: down }
 }
 
 async function findReplaced(

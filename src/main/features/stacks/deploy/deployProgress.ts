@@ -3,6 +3,7 @@ import type { StepsSummary } from '../../../core/actions/steps.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { PollStatus } from '../../../core/actions/progressPoller.ts'
 import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
+import { runsOnce } from '../startOrder/readStartOrder.ts'
 
 const WORST_FIRST = ['failed', 'paused', 'superseded', 'rolledBack'] as const
 
@@ -28,7 +29,14 @@ export function describeOutcome(
   const failures = [...results.values()].filter(({ state }) => state !== 'converged')
   const state = WORST_FIRST.find((worst) => failures.some((each) => each.state === worst)) ?? 'converged'
   const exitCode = failures.find((each) => each.state === 'failed' && each.exitCode)?.exitCode
-  const unapplied = changed.flatMap(({ name }) => (results.has(name) ? [] : name))
+  const list = (label: string, wanted?: PollStatus['state']): string => {
+    const found = changed.filter(({ name }) => results.get(name)?.state === wanted)
+    const names = found.map(({ name, spec }) => (wanted && runsOnce(spec) ? `the migration ${name}` : name))
+    return names.length === 0 ? '' : `. ${label}: ${formatList(names, 12)}`
+  }
+  // Docker rolls back only the service that failed, so the stack can be left with two versions.
+  const rolledBack = list('Rolled back', 'rolledBack')
+  const versions = rolledBack && rolledBack + list('Still on the new version', 'converged')
   return {
     state,
     hasNodeFault: failures.length > 0 && failures.every((each) => each.hasNodeFault),
@@ -36,7 +44,7 @@ export function describeOutcome(
     detail:
       state === 'converged'
         ? describeSuccess(pending, changed.length)
-        : `${describeProgress(changed, progress)}${unapplied.length === 0 ? '' : `. Not applied: ${formatList(unapplied, 12)}`}`,
+        : describeProgress(changed, progress) + versions + list('Not applied'),
   }
 }
 

@@ -16,6 +16,7 @@ import type { ObservedSwarm } from './observeSwarm.ts'
 import * as checks from './planChecks.ts'
 import { toAddressPool } from './planNetworks.ts'
 import { proposeDeploy } from './planServices.ts'
+import { findDowntime } from './updateDefaults.ts'
 
 export async function checkChanges(
   changes: StackChanges,
@@ -67,6 +68,7 @@ export async function checkChanges(
       ...listFindings(changes, observed, preflight, options),
       ...options.findings,
       ...folderFindings,
+      ...findDowntime(services, observed),
       ...checks.findOrphanedServices(keptOrphans, options.prune),
     ],
   }

@@ -2,6 +2,7 @@
 // nodes and in the registries.
 import { z } from 'zod'
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { shouldResolveImage, imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { listTasks } from '../../../core/docker/api/services.ts'
@@ -73,6 +74,7 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
       if (!imageLookups.get(image)?.isLoginRefused && (await logins(image)) !== null) imagesToRenew.add(image)
   return {
     requests,
+    record: readProjectRecord(options.source),
     ports,
     live,
     stackServices,

@@ -31,16 +31,15 @@ import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.
 import type { LookedUpImage } from './lookUpImages.ts'
 import { withSameBuild } from '../build/sameBuild.ts'
 import { getRedeployEffect } from './redeployImpact.ts'
+import { isAddedDefault, withUpdateDefaults, type UpdateFacts } from './updateDefaults.ts'
 
 export type ComparedService = DesiredService & PlannedService
 
-interface PlanServicesInput {
+interface PlanServicesInput extends UpdateFacts {
   readonly requests: StackRequests
-  readonly live: LiveSwarm
   readonly imageLookups: ReadonlyMap<string, LookedUpImage>
   readonly deployed: FieldDigests
   readonly resolveModeFor: (service: string) => StackPlan['resolveImage']
-  readonly state: ClusterState
   /** Whether a service was last deployed with these registry credentials. Null if unknown. */
   readonly hasCredentials: (id: string, credentials: string) => boolean | null
   readonly isUnattended?: boolean | undefined
@@ -56,6 +55,7 @@ export function planServices({
   deployed,
   resolveModeFor,
   state,
+  record,
   hasCredentials,
   isUnattended = false,
   imagesToRenew = new Set(),
@@ -93,12 +93,9 @@ export function planServices({
     const resolved = keepsPlatforms ? withPlatformsOf(existing.spec, request.body) : request.body
     const body = withSameBuild(existing?.spec ?? {}, resolved)
     const isRebuilt = existing !== null && builds.get(existing.id) === 'rebuilt'
-    const spec =
-      existing === null
-        ? body
-        : isRebuilt
-          ? forceUpdate(existing.spec, body)
-          : restartStuckUpdate(existing.spec, body, liveTasks.get(existing.id) ?? [])
+    const forced = isRebuilt ? forceUpdate(existing.spec, body) : body
+    const desired = withUpdateDefaults({ key, name, spec: forced, live: existing }, { record, state, live })
+    const spec = restartStuckUpdate(existing?.spec ?? {}, desired, liveTasks.get(existing?.id ?? '') ?? [])
     const context = {
       networks: networkNames(live.networks),
       tasks,
@@ -130,9 +127,10 @@ export function planServices({
       hasOutdatedPlacement(current, liveTasks.get(current?.id ?? '') ?? []) && !plan(false).item.restarts
     const change = plan(renewsCredentials && !defersCredentials)
     const rebuild = isRebuilt && { isRebuilt, note: `${image} has a new build. ${change.item.note}` }
+    const fields = change.item.fields.filter((each) => !isAddedDefault(each, body))
     return {
       ...change,
-      item: { ...change.item, ...rebuild },
+      item: { ...change.item, fields, ...rebuild },
       key,
       name,
       spec,

@@ -104,7 +104,7 @@ describe('a deploy', () => {
     onTestFinished(async () => void (await demo.runToEnd({ ...node, availability: 'active' })))
     const failed = await stack.deploy(chain('nginx:3'))
     expect(listSteps(failed)).toContain('failed Check chain_db')
-    expect(failed.detail).toMatch(/^chain_db: .*Not applied: chain_web$/)
+    expect(failed.detail).toMatch(/^chain_db is down\. chain_db: .*Not applied: chain_web$/)
     expect((await stack.images())['web']).toBe('nginx:2')
   })
 

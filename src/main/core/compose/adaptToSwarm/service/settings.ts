@@ -196,7 +196,7 @@ function adaptTraefikProvider(context: RuleContext): void {
     idSuffix: 'command.provider',
     effect: 'changed',
     title: isBeforeV3
-      ? '--providers.docker.swarmMode=true is added to the proxy’s command'
+      ? 'The proxy’s Docker provider gets the option swarmMode'
       : 'The proxy’s provider changes from “docker” to “swarm”',
     reason: 'The single-host Docker provider cannot discover Swarm services.',
     at: isScalar(command) || isSeq(command) ? command : undefined,
@@ -205,7 +205,8 @@ function adaptTraefikProvider(context: RuleContext): void {
   if (isBeforeV3) {
     if (isSeq(command)) command.items.push(quoted('--providers.docker.swarmMode=true'))
     else if (isScalar(command)) command.value = `${textOf(command) ?? ''} --providers.docker.swarmMode=true`
-    else setKey(node, 'command', list([quoted('--providers.docker.swarmMode=true')]))
+    // With an argument, Traefik would ignore all of its variables.
+    else setAssignment(node, 'environment', 'TRAEFIK_PROVIDERS_DOCKER_SWARMMODE', 'true')
     return
   }
   for (const each of scalars) {
