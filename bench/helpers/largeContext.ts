@@ -14,7 +14,8 @@ import { computeStats, formatMs } from './stats.ts'
 const execute = promisify(execFile)
 const CLI = join(import.meta.dirname, '../../out/main/cli.js')
 const LAB = join(import.meta.dirname, '../../e2e/lab/lab.sh')
-const PLUGINS = { 'docker-compose': '5.5.1', 'docker-buildx': '0.33.0' }
+/** Later versions build only through Buildx. */
+const COMPOSE_PACKAGE = { name: 'docker-compose', version: '2.40.1', folder: 'bin' }
 const [FILES, MAX_FILES, FILE_BYTES] = [35_000, 49_990, 8600]
 const COMPOSE = `services:
   web:
@@ -38,11 +39,8 @@ export async function measureLargeContext(
   const missing = await installMissing({ 'build-essential': ['gcc'] })
   if (missing !== null) throw new Error(`The slow link needs a C compiler (${missing}).`)
   mkdirSync(join(home, 'cli-plugins'))
-  for (const [name, version] of Object.entries(PLUGINS))
-    symlinkSync(
-      join(await obtainCondaPackage({ name, version, folder: 'bin' }), name),
-      join(home, 'cli-plugins', name),
-    )
+  const { name } = COMPOSE_PACKAGE
+  symlinkSync(join(await obtainCondaPackage(COMPOSE_PACKAGE), name), join(home, 'cli-plugins', name))
   const [cwd, host] = [join(home, 'benchlarge'), `ssh://root@${lab.net}.11`]
   addFiles(cwd, 0, FILES)
   writeFileSync(join(cwd, 'compose.yaml'), COMPOSE)
@@ -65,9 +63,11 @@ export async function measureLargeContext(
     return builtAt
   }
   const compose = () =>
-    execute('docker', ['-H', host, 'compose', 'build'], { cwd, env, maxBuffer: 2 ** 26 }).then(() =>
-      performance.now(),
-    )
+    execute('docker', ['-H', host, 'compose', 'build'], {
+      cwd,
+      env: { ...env, COMPOSE_BAKE: 'false' },
+      maxBuffer: 2 ** 26,
+    }).then(() => performance.now())
   const measure = async (build: () => Promise<number>): Promise<Sample> => {
     writeFileSync(join(cwd, 'page.txt'), randomUUID())
     const readUploaded = async () => Number((await link('bytes')).split(' ')[1])
