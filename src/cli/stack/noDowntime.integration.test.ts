@@ -31,7 +31,7 @@ function create(web: string, others = '') {
     const item = (key: string) => report.plan?.items.find((each) => each.name === `${name}_${key}`)
     return { ...report, code, err, item, codes: report.plan?.findings.map((each) => each.code) }
   }
-  return { name, target, run, runLine: project.run }
+  return { name, target, run, runLine: (line: string) => project.run(line) }
 }
 
 test('a service that an earlier release deployed starts first with its next change, and not before', async () => {
@@ -113,7 +113,8 @@ test('no rollback is suggested for a service that went down with its node', asyn
   await run('up', '2')
   const docker = new Docker({ socketPath: demo.socketPath })
   const node = await docker.getNode('demo-node3').inspect()
-  await docker.getNode(node.ID).update({ ...node.Spec, version: node.Version.Index, Availability: 'drain' })
+  const drained = { ...node.Spec, version: node.Version.Index, Availability: 'drain' }
+  await new Promise((resolve) => docker.getNode(node.ID).update(drained, resolve))
   const { err } = await run('up', '2')
   expect(err).toContain('web is down.')
   expect(err).not.toContain('swarmdeck rollback')

@@ -43,15 +43,11 @@ export const pipeToVm = (input: string | Buffer, ...args: string[]): string =>
   ).trim()
 
 /** Forwards a socket on this computer to `HOST:PORT` in the VM's network, until the process is killed. */
-export const forwardToVm = (socketPath: string, target: string) =>
-  spawn(
-    'ssh',
-    [
-      ...['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null'].flatMap((option) => ['-o', option]),
-      ...['-qN', '-i', join(folder, 'id_ed25519'), '-L', `${socketPath}:${target}`, `root@${vmAddress}`],
-    ],
-    { stdio: 'ignore' },
-  )
+export function forwardToVm(socketPath: string, target: string) {
+  const options = ['-qN', '-o', 'StrictHostKeyChecking=no', '-o', 'UserKnownHostsFile=/dev/null']
+  const login = ['-i', join(folder, 'id_ed25519'), `root@${vmAddress}`]
+  return spawn('ssh', [...options, '-L', `${socketPath}:${target}`, ...login], { stdio: 'ignore' })
+}
 
 export const tryInVm = (...args: string[]): string => {
   try {
