@@ -149,18 +149,19 @@ test('takes over a stack of another origin only with --adopt', async () => {
 })
 
 test('prints results only for up, and keeps the form of deploy, rollback and --detach', async () => {
-  const { name, run, write } = create({ 'compose.yaml': web() })
+  const project = create({ 'compose.yaml': web() })
+  const { name } = project
   const deploy = `deploy -c compose.yaml ${name}`
-  await run(deploy)
+  await project.run(deploy)
   for (const line of [deploy, `rollback ${name}`]) {
-    const { out, err } = await run(line, { env: { TAG: '2' } })
+    const { out, err } = await project.run(line, { env: { TAG: '2' } })
     expect(out).toMatch(
       /^Stack \S+ on .*\n\n~ service \S+_web .*\n {4}~ image: .*\n\nPlan: .*\n\S+: The service is up to date.\n$/m,
     )
     expect(err).toMatch(/^(Update \S+_web: .*\n)+$/)
   }
-  write({ '.env': 'TAG=3' })
-  expect((await run('up --adopt --detach')).out).toContain(`${name}: Docker accepted the changes`)
+  project.write({ '.env': 'TAG=3' })
+  expect((await project.run('up --adopt --detach')).out).toContain(`${name}: Docker accepted the changes`)
 })
 
 test('pins a service to the node with its data, and keeps that pin', async () => {
