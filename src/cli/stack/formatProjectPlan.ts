@@ -45,11 +45,14 @@ export function withoutSeenNotes(plan: StackPlan, seen: readonly string[] | unde
 }
 
 /** A Docker command keeps its names, so that it still works. */
-export const toProjectNames = (text: string, { stack, items }: StackPlan): string =>
+export const toProjectNames = (
+  text: string,
+  { stack, items }: { stack: string; items: ReadonlyArray<Pick<PlanItem, 'kind' | 'name'>> },
+): string =>
   text
     .replaceAll(BUILT_IMAGE_PATTERN, 'the built image')
     .replaceAll(/node\.labels\.[\w.-]+==1/g, (each) => (isBuildConstraint(each) ? 'has the image' : each))
-    .replaceAll(/(?<!\bdocker [^.]*)\b[\w-]+/g, (word) =>
+    .replaceAll(/(?<!\bdocker (?:[^.]|\.\S)*)\b[\w-]+/g, (word) =>
       items.some(({ kind, name }) => kind === 'service' && name === word)
         ? word.slice(stack.length + 1)
         : word,

@@ -197,7 +197,7 @@ secrets: { key: { file: key.txt } }
       await project.leaveRunning(V)
       await lab.lab('kill', 'node2')
       const output = await project.run(1, 'up --yes --timeout 60s', { env: { V } })
-      expect(output).toContain('lost_migrate has no result, because node2 went down during its run')
+      expect(output).toContain('migrate has no result, because node2 went down during its run')
       return output
     }
     await killNode('a')
