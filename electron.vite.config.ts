@@ -32,8 +32,8 @@ const scopeMantineReset = {
 
 /**
  * Replaces dockerode's BuildKit and SSH modules with stubs, because Swarmdeck does not use them. Without the
- * stubs, importing dockerode would also load gRPC and ssh2. With the stubs, those two libraries load only
- * when other code needs them.
+ * stubs, importing dockerode would also load gRPC and ssh2. With the stubs, ssh2 loads only when other code
+ * needs it.
  */
 const withoutUnusedDockerodeModules = {
   name: 'without-unused-dockerode-modules',
