@@ -289,3 +289,7 @@ describe('a later deploy', () => {
     expect(translate([other('proxy', './site:/www')], files, { deployed }).mounts).toEqual({ proxy: 'site' })
   })
 })
+
+it('does not name a volume like a Windows drive', () => {
+  expect(translate(['web: { image: web, volumes: ["./d:/data"] }']).mounts).toEqual({ web: 'd_data' })
+})

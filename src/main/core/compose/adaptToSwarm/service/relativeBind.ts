@@ -228,11 +228,12 @@ function declareVolume(bind: RelativeBind, way: string | null, text: string, isC
   const { mounted, root, deployed } = context.stack
   const previous = mounted.get(projectPath)
   if (previous?.way === way && previous.volume) return previous.volume
-  // A volume is filled only once, so changed files need a new one.
+  const base = nameFromPath(bind.path)
+  // A volume is filled only once, so changed files need a new one. Docker would read a single letter as a drive.
   const name = uniqueName(
     root,
     'volumes',
-    `${nameFromPath(bind.path)}${isCopy ? `_${digestFiles(bind.files)}` : ''}`,
+    isCopy ? `${base}_${digestFiles(bind.files)}` : base.replace(/^[a-z]$/i, '$&_data'),
     (key) => (deployed?.folderOf(key) ?? projectPath) !== projectPath,
   )
   if (previous?.way === way) mounted.set(projectPath, { way, volume: name })
