@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
+import { domainChanges, domainOptions, type DomainChanges } from '../../shared/compose/projectDomains.ts'
 import { resolveImage, stackName } from '../../shared/model/swarm/stack.ts'
 import { parseDuration } from '../../shared/text/units.ts'
 import { describeUnknown, type StackVerb } from '../arguments.ts'
@@ -48,6 +49,8 @@ const projectFlags: readonly Flag[] = [
   { name: 'profile', value: 'NAME', help: 'profile to enable; repeatable' },
   { name: 'dry-run', help: 'show the plan, and build and change nothing' },
   { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
+  { name: 'domain', value: 'SERVICE=NAME', help: 'give a service a domain with HTTPS, or none; repeatable' },
+  { name: 'email', value: 'ADDRESS', help: 'email for Let’s Encrypt, if the swarm has no Traefik' },
   { name: 'registry', value: 'PREFIX', help: 'push built images to a registry, or none' },
   { name: 'build-on', value: 'NODE', help: 'node that builds the images, or auto' },
   { name: 'build', help: 'no effect: changed images are always built' },
@@ -94,6 +97,21 @@ export const formatUsage = (verb: StackVerb): string =>
 function findFingerprint(text: string | undefined): string | undefined {
   const found = text?.match(/SHA256:\S+/g)
   return found?.length === 1 ? found[0] : text
+}
+
+function parseDomains(values: readonly string[], invalid: (message: string) => Error): DomainChanges {
+  const changes = new Map<string, DomainChanges[string]>()
+  for (const value of values) {
+    const [, service, port, names] = /^([^:=]+)(?::(\d+))?=(.+)$/.exec(value) ?? []
+    if (service === undefined || names === undefined)
+      throw invalid(
+        '--domain needs a service and a domain, as in web=shop.example.com or web:8000=shop.example.com.',
+      )
+    const { domains = [], ...earlier } = changes.get(service) ?? {}
+    const all = names === 'none' ? [] : [...domains, ...names.split(',')]
+    changes.set(service, { ...earlier, domains: all, ...(port && { port: Number(port) }) })
+  }
+  return Object.fromEntries(changes)
 }
 
 /** Works on invalid command lines too, so that a usage error can be reported as JSON. */
@@ -184,6 +202,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     envFiles: allValues('env-file'),
     profiles: allValues('profile'),
     choices: allValues('choose'),
+    domains: parse('--domain', domainChanges, parseDomains(allValues('domain'), invalid)),
+    email: parse('--email', domainOptions.shape.email, lastValue('email')),
     registry: lastValue('registry'),
     buildOn: lastValue('build-on'),
     dryRun: isOn('dry-run'),

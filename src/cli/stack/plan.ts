@@ -13,7 +13,7 @@ export const canConfirm = ({ options, terminal }: Session): boolean =>
 
 export async function planFiles(session: Session, source: StackSource, rebuild = false): Promise<StackPlan> {
   const { client, connectionId, options } = session
-  const { stack, prune, resolveImage, renewCredentials } = options
+  const { stack, prune, resolveImage, renewCredentials, domains, email } = options
   await assertRegistryCredentials(session, source)
   return client.stacks.plan(
     {
@@ -24,6 +24,8 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
       resolveImage,
       renewCredentials,
       rebuild,
+      domains,
+      email,
       prepareStorage: options.verb === 'up',
       versionObjects: true,
       keepRotatedSecrets: true,

@@ -15,6 +15,11 @@ const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
   ['“Rebuild with fresh base images”', 'To build them again, pass --rebuild.'],
+  ['“Email for Let’s Encrypt”', 'To set it up, pass --email with an address for Let’s Encrypt.'],
+  [
+    'under “Address”',
+    'To move the domain, pass --domain SERVICE=NAME. To remove it, pass --domain SERVICE=none.',
+  ],
   ['“Build node”', 'To choose another node, pass --build-on NODE or --build-on auto.'],
   ['Free up space on the Images page', 'To free up space, run docker builder prune --all on that node.'],
   ['“Keep running images”', 'To keep the running images, pass --resolve-image changed.'],

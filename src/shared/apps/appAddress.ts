@@ -36,6 +36,8 @@ export type AppAddress = z.infer<typeof appAddress>
 
 export const routerLabelPrefix = (app: string): string => `traefik.http.routers.${app}`
 export const middlewareLabelPrefix = (app: string): string => `traefik.http.middlewares.${app}`
+/** The key of the label that holds the container port. */
+export const portKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.port`
 export const basicAuthKey = (app: string): string => `${middlewareLabelPrefix(app)}-login.basicauth.users`
 const headerKey = (app: string): string =>
   `${middlewareLabelPrefix(app)}-headers.headers.customresponseheaders.`

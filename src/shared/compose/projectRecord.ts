@@ -46,12 +46,25 @@ const projectNote = z.object({
   code: z.string(),
   message: z.string(),
   hint: z.string(),
+  /** Set if the note is about these services' published ports. */
+  services: z.array(z.string()).optional(),
   /** In the user's file. Only errors have one, so that a moved line does not change a deployed file. */
   place: composeLocation
     .extend({ line: position, column: position, endLine: position, endColumn: position })
     .optional(),
 })
 export type ProjectNote = z.infer<typeof projectNote>
+
+const projectRoute = z.object({
+  domains: z.array(z.string()),
+  /** The container port. */
+  port: position,
+  /** True if the user chose the port. */
+  isPortFixed: z.stringbool().default(false),
+  /** Traefik's network. */
+  network: z.string().default(''),
+  labels: z.record(z.string(), z.string()).default({}),
+})
 
 const projectRecord = z.object({
   /** `files` means that they were uploaded or pasted. */
@@ -80,12 +93,17 @@ const projectRecord = z.object({
   sources: z.record(z.string(), z.record(z.string(), z.string())).default({}),
   /** The services whose Dockerfile has a `HEALTHCHECK`. */
   imageChecks: z.array(z.string()).default([]),
+  /** By service, the TCP ports from `ports`, `expose` and the Dockerfile. */
+  listensOn: z.record(z.string(), z.array(position)).default({}),
+  /** By service. Only a plan writes them. */
+  routes: z.record(z.string(), projectRoute).default({}),
   /** True if the project took over a stack that came from a conversion. */
   adopted: z.stringbool().optional(),
   /** By service. */
   builds: z.record(z.string(), projectBuild).default({}),
 })
 export type ProjectRecord = z.infer<typeof projectRecord>
+export type ProjectRoutes = ProjectRecord['routes']
 
 /** Whether the loader reads env files, empty values and `{{` as Compose does. Older revisions keep their values. */
 export const followsCompose = (record: ProjectRecord | null): boolean => (record?.translator ?? 0) >= 2

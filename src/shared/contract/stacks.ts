@@ -25,6 +25,7 @@ import {
   storageNode,
   type StackSource,
 } from '../model/swarm/stack.ts'
+import { domainOptions } from '../compose/projectDomains.ts'
 import { serviceChange } from '../services/serviceChange.ts'
 import { serviceDraft } from '../services/serviceSpec.ts'
 import { onConnection } from './cluster.ts'
@@ -148,6 +149,7 @@ export const stacksContract = {
        */
       prepareStorage: z.boolean().optional(),
       storageNodes: storageChoices.optional(),
+      ...domainOptions.shape,
       /** If true, the plan's `builds` lists all images of a project, to be built from fresh base images. */
       rebuild: z.boolean().optional(),
       /** The Compose project that the deploy takes down first. Requires an admin. */
@@ -191,6 +193,7 @@ export const stacksContract = {
       resolveImage: resolveImage.optional(),
       /** As in `plan`. */
       unreviewed: z.boolean().optional(),
+      ...domainOptions.shape,
     }),
     stackPlan,
     {

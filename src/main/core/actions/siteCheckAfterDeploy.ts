@@ -26,6 +26,8 @@ export interface GuardedDeploy {
   readonly services: readonly string[]
   /** The IDs of the services that the deploy does not update. These services are never rolled back. */
   readonly unchanged?: readonly string[]
+  /** The domains that must work for the first time. */
+  readonly newDomains?: readonly string[]
   /**
    * An automatic deploy is rolled back if it breaks a website. Deploys started by an automation rule always
    * count as automatic.

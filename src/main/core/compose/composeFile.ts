@@ -127,6 +127,8 @@ export interface ComposeService {
 
 export interface ComposeNetworkUse {
   readonly aliases?: readonly string[]
+  /** If true, the service's name in the file is not an alias, because other projects share the network. */
+  readonly hasNoAlias?: boolean
   readonly ipv4_address?: string
   readonly ipv6_address?: string
   readonly driver_opts?: Mapping

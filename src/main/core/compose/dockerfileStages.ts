@@ -19,6 +19,8 @@ export interface DockerfileStages {
   /** True if the Dockerfile replaces the base image's `ENTRYPOINT` or `CMD`. */
   readonly hasOwnCommand: boolean
   readonly hasHealthCheck: boolean
+  /** The TCP ports of `EXPOSE`. */
+  readonly ports: readonly number[]
   readonly copies: readonly DockerfileCopy[]
 }
 
@@ -28,6 +30,7 @@ interface Stage {
   readonly parent: Stage | undefined
   readonly needs: Stage[]
   readonly copies: Omit<DockerfileCopy, 'isUsed'>[]
+  readonly ports: number[]
   workdir: string | null
   hasOwnCommand: boolean
   hasHealthCheck: boolean
@@ -69,6 +72,7 @@ export function readDockerfileStages(
         parent,
         needs: parent ? [parent] : [],
         copies: [],
+        ports: [...(parent?.ports ?? [])],
         workdir: parent?.workdir ?? null,
         hasOwnCommand: parent?.hasOwnCommand ?? false,
         hasHealthCheck: parent?.hasHealthCheck ?? false,
@@ -76,6 +80,8 @@ export function readDockerfileStages(
     } else if (stage && keyword === 'WORKDIR') stage.workdir = resolvePath(stage.workdir, operands[0])
     else if (stage && (keyword === 'ENTRYPOINT' || keyword === 'CMD')) stage.hasOwnCommand = true
     else if (stage && keyword === 'HEALTHCHECK') stage.hasHealthCheck = operands[0]?.toUpperCase() !== 'NONE'
+    else if (stage && keyword === 'EXPOSE')
+      stage.ports.push(...operands.flatMap((word) => /^\d+(?=$|\/tcp$)/.exec(word) ?? []).map(Number))
     else if (stage && keyword === 'RUN')
       for (const word of words.filter((each) => /^--mount=(?!.*(from=|type=(?!bind)))/.test(each)))
         stage.copies.push({
@@ -98,6 +104,7 @@ export function readDockerfileStages(
     usedImages: [...used].map(({ baseImage }) => baseImage),
     hasOwnCommand: built.hasOwnCommand,
     hasHealthCheck: built.hasHealthCheck,
+    ports: built.ports,
     copies: stages.flatMap((stage) =>
       stage.copies.map(({ sources, destination }) => ({
         sources,

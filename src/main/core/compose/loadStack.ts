@@ -5,7 +5,7 @@ import type {
   StackCheck,
   StackSource,
 } from '../../../shared/model/swarm/stack.ts'
-import { PROJECT_KEY } from '../../../shared/compose/projectRecord.ts'
+import { PROJECT_KEY, readProjectRecord } from '../../../shared/compose/projectRecord.ts'
 import type { ComposeFile } from './composeFile.ts'
 import { buildStackCheck } from './load/stackCheck.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
@@ -17,6 +17,7 @@ import { serviceOf } from './load/serviceFields.ts'
 import { at, entriesOf, type MapTree, type Span, type Tree } from './load/yamlTree.ts'
 import { normalizeVersion, versionOf } from './load/version.ts'
 import { convertProblems } from './buildDeployRequests.ts'
+import { applyRoutes } from './projectRoutes.ts'
 import { readBuilds, type ResolvedBuild } from './resolveBuilds.ts'
 import { escapeTemplate, mapTemplates } from './swarmTemplates.ts'
 import { warnAboutDaemonRejections } from './validate/daemonChecks.ts'
@@ -78,7 +79,8 @@ export function loadStack(source: StackSource): LoadResult {
     reportConversionProblems(merged, nearestTo, problems)
     warnAboutDaemonRejections(merged, nearestTo, problems)
   }
-  const file = isValid ? merged : null
+  const file =
+    isValid && merged !== null ? applyRoutes(merged, readProjectRecord(source)?.routes ?? {}) : null
   return { file, builds, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
 }
 

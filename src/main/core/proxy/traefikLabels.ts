@@ -2,6 +2,7 @@
 import {
   middlewareLabels,
   middlewareLabelPrefix,
+  portKey,
   routerLabelPrefix,
   toRouterRule,
   type AppAddress,
@@ -98,9 +99,6 @@ export interface Route {
   /** The container port. */
   readonly port: number
 }
-
-/** The key of the label that holds the container port. */
-export const portKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.port`
 
 /** Traefik briefly keeps sending requests to a task that is stopping. A retry sends them to another task. */
 const retryLabels = (app: string, retries: RetryMode): Record<string, string> =>

@@ -7,7 +7,7 @@ import { changePreviewSettings, previewChangePreviews } from './previewEnvironme
 import { createPreview, previewCreatePreview } from './previewEnvironments/createPreview.ts'
 import { previewRemoval, removeApp } from './removeApp.ts'
 import { previewSwitch, switchAppVersion } from './deploy/switchAppVersion.ts'
-import { previewProxy, setUpProxy } from './proxy/setUpProxy.ts'
+import { previewProxy, setUpProxy } from '../stacks/index.ts'
 import type { AppTools } from './appTools.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
 import { proposeAppChange } from './deploy/predictAppSpec.ts'

@@ -1,7 +1,7 @@
 // Pure functions that build an app's service spec for a new app, a new version or changed settings.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { readAppAddress, basicAuthKey, getProxyNetwork } from '../../../shared/apps/appAddress.ts'
+import { readAppAddress, basicAuthKey, getProxyNetwork, portKey } from '../../../shared/apps/appAddress.ts'
 import { readAppRecord, toAppRecordLabel, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/apps/app.ts'
@@ -15,7 +15,6 @@ import type { ImageCapabilities } from './healthCheckSupport.ts'
 import { readProxyVariables, withProxyVariables } from './proxyVariables.ts'
 import {
   noAddress,
-  portKey,
   routeLabels,
   withoutRoute,
   type Proxy,

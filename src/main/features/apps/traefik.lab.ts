@@ -1,5 +1,4 @@
 // Tests an app behind a real Traefik.
-import { readFileSync } from 'node:fs'
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { text } from 'node:stream/consumers'
@@ -7,15 +6,14 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { proxyDraft } from '../../../shared/network/proxyService.ts'
-import { addressOfNode, hasLab, labInput, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { addressOfNode, hasLab, labInput, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabels.ts'
+import { startAuthorities } from '../../../testing/apps/certificateAuthorities.ts'
 import { hasTraefik } from '../../../testing/apps/traefikBinary.ts'
-import { makeTraefikImage, type Authorities } from '../../../testing/apps/traefikImage.ts'
+import { makeTraefikImage } from '../../../testing/apps/traefikImage.ts'
 
-/** Pebble is Let's Encrypt's test certificate authority. */
-const pebble = process.env['PEBBLE_PATH'] ?? ''
 const shop = 'shop.example.com'
 const settings = { kind: 'app.proxy', node: 'node1', email: 'ops@lab.test' } as const
 
@@ -26,7 +24,7 @@ describe.skipIf(!hasLab || !hasTraefik)('an app behind Traefik, on the lab', () 
   let lab: LabApp
   const { git, commit, write, deploy, remove } = labRepository('shop', () => lab)
   beforeAll(async () => {
-    await makeTraefikImage(pebble === '' ? null : startAuthorities(pebble))
+    await makeTraefikImage(await startAuthorities(labInput, addressOfNode(2), `${addressOfNode(1)} ${shop}`))
     lab = await labApp([1, 2, 3], false, { siteChecks })
     tryOn(1, 'docker', 'service', 'rm', 'shop', 'shop-next', 'traefik')
     // Delete ACME accounts from earlier test runs, which the new certificate authorities would reject.
@@ -87,7 +85,7 @@ describe.skipIf(!hasLab || !hasTraefik)('an app behind Traefik, on the lab', () 
     await expectResponse({ status: 404 })
   })
 
-  it.skipIf(pebble === '')('gets a staging certificate, then a production certificate', async () => {
+  it('gets a staging certificate, then a production certificate', async () => {
     await waitFor(async () =>
       expect(await visit(shop)).toMatchObject({
         text: 'Staging certificate',
@@ -249,38 +247,6 @@ function startTraffic() {
       return count
     },
   }
-}
-
-/** Starts two certificate authorities on node2. They resolve the test app's domain through /etc/hosts. */
-function startAuthorities(program: string): Authorities {
-  const address = addressOfNode(2)
-  const onNode2 = (...args: string[]): string => labScript('exec', 'node2', ...args)
-  // Stop any Pebble processes that an earlier test run left behind.
-  onNode2('sh', '-c', 'kill $(cat /pebble-*.pid 2>/dev/null) 2>/dev/null; rm -f /pebble')
-  labInput(readFileSync(program), 'exec', 'node2', 'sh', '-c', 'cat >/pebble')
-  labInput(`${addressOfNode(1)} ${shop}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
-  onNode2('chmod', '+x', '/pebble')
-  const names = `-subj /CN=pebble -addext subjectAltName=IP:${address}`
-  const files = '-keyout /pebble.key -out /pebble.pem'
-  onNode2('sh', '-c', `openssl req -x509 -nodes -newkey rsa:2048 -days 2 ${names} ${files}`)
-  const [staging = '', trusted = ''] = [14_000, 14_100].map((port) => {
-    const pebble = {
-      listenAddress: `0.0.0.0:${port}`,
-      managementListenAddress: `0.0.0.0:${port + 1}`,
-      certificate: '/pebble.pem',
-      privateKey: '/pebble.key',
-      httpPort: 80,
-      tlsPort: 443,
-    }
-    labInput(JSON.stringify({ pebble }), 'exec', 'node2', 'tee', `/pebble-${port}.json`)
-    onNode2(
-      'sh',
-      '-c',
-      `PEBBLE_VA_NOSLEEP=1 /pebble -config /pebble-${port}.json >/pebble-${port}.log 2>&1 & echo $! >/pebble-${port}.pid`,
-    )
-    return `https://${address}:${port}/dir`
-  })
-  return { staging, trusted, certificate: onNode2('cat', '/pebble.pem') }
 }
 
 /** Sends a GET request for `host` to node1: HTTP on port 80, HTTPS on port 443. */

@@ -4,6 +4,7 @@ import type { Core } from '../../core/core.ts'
 import { PortForwards } from './portForwards.ts'
 import { forwardsHandlers } from './handlers.ts'
 
+export { readExposedPorts } from './containerAddress.ts'
 export { listenOnPreferredPort } from './portForwards.ts'
 
 export function createForwardsFeature({ store, clusters, nodeConnections }: Core) {

@@ -4,6 +4,7 @@ import { readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
+import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import { isTooOldFor, readProxySettings } from '../../../shared/network/proxyService.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -215,6 +216,7 @@ function describeSite(target: CheckedSite, { nodes, tasks }: ClusterState): Site
     app: service.name,
     port: Number(port ?? appPort) || null,
     portLabel: readAppRecord(service.labels) === null ? portLabel : undefined,
+    isProject: DOMAINS_LABEL in service.labels,
     url: new URL(url),
     problem,
     hasNoResolver: !hasResolver && traefik?.traefik?.hasDefaultResolver === false,

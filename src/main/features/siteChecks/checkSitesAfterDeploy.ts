@@ -17,14 +17,14 @@ import type { ListedSite } from './listSites.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isAnsweredByProxy } from './routerOptions.ts'
 
-const POLL_INTERVAL_MS = 2000
-const REQUEST_TIMEOUT_MS = 20_000
+export const POLL_INTERVAL_MS = 2000
+export const REQUEST_TIMEOUT_MS = 20_000
 const ERROR_GRACE_MS = 30_000
 /**
  * How long to tolerate gateway errors and missing responses. Without a health check, Docker reports a service
  * as running while the app is still starting.
  */
-const STARTUP_GRACE_MS = 120_000
+export const STARTUP_GRACE_MS = 120_000
 const ERRORS_TO_CONFIRM = 3
 /** Covers the time that Traefik needs to list the services and to build its routes. */
 const REFRESH_MARGIN_MS = 2000

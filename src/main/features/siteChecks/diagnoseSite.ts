@@ -15,6 +15,8 @@ export interface Site {
   readonly port: number | null
   /** The label that sets `port`. Omitted for an app, which has a setting for its port. */
   readonly portLabel?: string | undefined
+  /** True if the domain is a setting of a Compose project. */
+  readonly isProject?: boolean
   readonly url: URL
   readonly problem?: Pick<RouteProblem, 'message' | 'hint'> | undefined
   /** True if the name has never resolved, so that the request went directly to Traefik's node. */
@@ -369,8 +371,9 @@ export function diagnoseSite(
           'warn',
           'certificate',
           NO_CERTIFICATE_TEXT,
-          diagnostics.traefikError ??
-            'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.',
+          (diagnostics.traefikError ??
+            'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.') +
+            (site.isProject ? ` To make Traefik try again, restart ${site.app}.` : ''),
         )
   if (certificate !== null && servedCertificate?.trusted === false) {
     return certificate.staging
@@ -410,7 +413,7 @@ function explainRefusal(site: Site, { listeners }: Diagnostics, node: string): R
 
 /** @param symptom the observed failure, such as "Traefik returned 502" */
 function explainNoResponse(
-  { app, port, portLabel, hasHealthCheck }: Site,
+  { app, port, portLabel, isProject, hasHealthCheck }: Site,
   listeners: readonly Listener[] | null,
   symptom: string,
 ): Reason {
@@ -436,8 +439,9 @@ function explainNoResponse(
     ]
   if (listener !== undefined)
     return [text, `The app is listening on the configured port, but ${symptom}. Check the app’s logs.`]
-  const fix =
-    portLabel === undefined
+  const fix = isProject
+    ? 'Enter that port under “Address”, or pass --domain SERVICE:PORT=NAME to swarmdeck up.'
+    : portLabel === undefined
       ? 'Change the app’s port setting, or configure the app to listen on $PORT.'
       : `Change the label ${portLabel}.`
   const others = formatList(listeners.map((each) => String(each.port)))

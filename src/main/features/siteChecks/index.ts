@@ -17,6 +17,7 @@ import { storedDocument } from '../../core/store/database.ts'
 import { readVersion } from '../../core/docker/api/system.ts'
 import type { DeployView } from './affectedSites.ts'
 import { checkSite, findAppSite } from './checkSite.ts'
+import { withNewDomains } from './checkNewDomains.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
 import { guardDeploy, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
 import { isRequested, listSites, type ListedSite } from './listSites.ts'
@@ -122,8 +123,9 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     // Skip the demo cluster, because its sites are simulated and a deploy cannot break them.
     if (!isEnabled(id) || clusters.connection(id).demo) return undefined
     const { feed } = clusters.get(id)
-    if (!sitesOf(id, feed.state.synced ? feed.state : await feed.synced(signal)).some(isRequested))
-      return undefined
+    const { newDomains = [] } = deploy
+    const state = feed.state.synced ? feed.state : await feed.synced(signal)
+    if (newDomains.length === 0 && !sitesOf(id, state).some(isRequested)) return undefined
     const references = new Set(deploy.services)
     const tools = createCheckTools(core, id)
     const { engine, host } = tools
@@ -146,7 +148,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
             )
         : null,
     }
-    return guardDeploy(guardDeps, signal)
+    return withNewDomains(await guardDeploy(guardDeps, signal), newDomains, guardDeps)
   }
 
   const handlers: Handlers['sites'] = {

@@ -18,7 +18,7 @@ import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
 import { adaptMounts, expandMounts } from './service/mounts.ts'
 import { adaptNetworking } from './service/networking.ts'
-import { adaptEndpoints } from './service/ports.ts'
+import { adaptEndpoints, listContainerPorts } from './service/ports.ts'
 import { recordBinds } from './service/relativeBind.ts'
 import { adaptResources } from './service/resources.ts'
 import { keepRunningPorts } from './service/runningPorts.ts'
@@ -93,6 +93,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     relayedPorts: [],
     binds: new Map(),
     targets: new Map(),
+    listensOn: {},
     mountRecord: { leftOut: {}, sources: {} },
     unread: new Map(),
     mounted: new Map(),
@@ -136,6 +137,7 @@ function translateServices(top: RuleContext): void {
   apply(recordBuild, keepConversion)
   if (!stack.conversion) dropBuildSecrets(stack)
   adaptStartOrder(services, omitted)
+  for (const each of services) stack.listensOn[each.service ?? ''] = listContainerPorts(each)
   const possibleSetup = services.filter(mayBeSetupService)
   apply(expandMounts, adaptVolumesFrom, recordBinds, keepRunningProject, adaptService)
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
@@ -201,6 +203,8 @@ function recordProject(top: RuleContext, variables: Record<string, string>): voi
       })),
     ],
     ...top.stack.mountRecord,
+    listensOn: top.stack.listensOn,
+    routes: {},
     imageChecks: [...top.stack.services].flatMap(([key, each]) =>
       !conversion && readStages(each)?.hasHealthCheck ? key : [],
     ),

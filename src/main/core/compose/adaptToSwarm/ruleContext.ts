@@ -112,6 +112,7 @@ export interface AdaptContext
   readonly binds: Map<string, readonly RelativeBind[]>
   /** By service, the targets of all of its mounts. */
   readonly targets: Map<string, readonly string[]>
+  readonly listensOn: ProjectRecord['listensOn']
   /** The fields of the project's record that describe its mounts. */
   readonly mountRecord: Pick<ProjectRecord, 'leftOut' | 'sources'>
   /** The folders whose files are needed but were not read. */
@@ -210,6 +211,7 @@ export const findChoice = (choices: AdaptChoices, id: string): AdaptChoices[stri
 function toNote(adaptation: Adaptation, severity: ProjectNote['severity'], code: string): ProjectNote {
   const { service, title, reason, hint, place } = adaptation
   const message = `${service === null || title.startsWith(`${service} `) ? '' : `${service}: `}${title}.`
-  const note = { severity, code, message, hint: `${reason} ${hint}`.trim() }
+  const services = adaptation.key === 'ports' && service !== null && { services: [service] }
+  const note = { severity, code, message, hint: `${reason} ${hint}`.trim(), ...services }
   return severity === 'error' && place !== null ? { ...note, place } : note
 }

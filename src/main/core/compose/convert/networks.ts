@@ -88,7 +88,10 @@ export function convertAttachments(context: ConversionContext, service: ComposeS
     }
     const options = service.networks?.[key]
     const target = engineName(context.stack, key, network)
-    const aliases = [...(options?.aliases ?? []), ...(isPredefined(target) ? [] : [service.name])]
+    const aliases = [
+      ...(options?.aliases ?? []),
+      ...(isPredefined(target) || options?.hasNoAlias ? [] : [service.name]),
+    ]
     attachments.push({
       Target: target,
       ...fieldIfNotEmpty('Aliases', aliases),

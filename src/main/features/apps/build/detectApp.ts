@@ -12,14 +12,13 @@ import { nodejs } from '../detectors/nodejs.ts'
 import { php } from '../detectors/php.ts'
 import { python } from '../detectors/python.ts'
 import { ruby } from '../detectors/ruby.ts'
+import { pickHttpPort } from '../../../../shared/compose/projectDomains.ts'
 import { rust } from '../detectors/rust.ts'
 import { staticSite } from '../detectors/staticSite.ts'
 
 const composeNames = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml', 'stack.yml']
 
-/**
- * Finds the HTTP port among the Dockerfile's EXPOSE ports. Prefers a port other than SSH, SMTP, DNS or HTTPS.
- */
+/** Finds the HTTP port among the Dockerfile's EXPOSE ports. */
 function findExposedPort(text: string): number | undefined {
   const values = new Map(
     [...text.matchAll(/^\s*(?:ARG|ENV)\s+(\w+)[= ]"?(\d+)"?\s*$/gim)].map(([, name, value]) => [name, value]),
@@ -29,7 +28,7 @@ function findExposedPort(text: string): number | undefined {
     .filter((port) => !port.endsWith('/udp'))
     .map((port) => Number(values.get(/^\$\{?(\w+)/.exec(port)?.[1]) ?? port.replace(/\/tcp$/, '')))
     .filter((port) => port > 0)
-  return ports.find((port) => ![22, 25, 53, 443].includes(port)) ?? ports[0]
+  return pickHttpPort(ports)
 }
 
 /** Guesses the port from the last stage's base image. */

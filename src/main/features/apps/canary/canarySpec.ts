@@ -12,7 +12,7 @@ import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { mountAt, mountsOf, withMounts, type RawMount } from '../../storage/index.ts'
 import { adoptTaskTemplate, withoutAliases } from '../appNetworks.ts'
 import { labelsOf, withPort, withRecord } from '../appSpec.ts'
-import { portKey } from '../../../core/proxy/traefikLabels.ts'
+import { portKey } from '../../../../shared/apps/appAddress.ts'
 
 export const canaryName = (app: string): string => `${app}-next`
 

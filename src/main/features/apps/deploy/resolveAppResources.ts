@@ -12,7 +12,7 @@ import { findNetworks } from '../appNetworks.ts'
 import { findVolumes } from '../appVolumes.ts'
 import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { getHealthTiming } from '../healthCheck.ts'
-import { getPlannedProxy } from '../proxy/proxySetupStep.ts'
+import { getPlannedProxy } from '../../stacks/index.ts'
 
 export type ResourceRequest = Pick<
   ActionOf<'app.settings'>,

@@ -51,7 +51,7 @@ export function planConsequences({ items, findings }: StackPlan): Consequence[] 
     ...line('idle', unchanged, 'will not change'),
   ]
   const problems = findings
-    .filter(({ severity }) => severity !== 'note')
+    .filter(({ severity, code }) => severity !== 'note' || code === 'plan.domain')
     .map((finding) => consequence(getFindingTone(finding), finding.message, finding.hint))
   return [...problems, ...changes]
 }

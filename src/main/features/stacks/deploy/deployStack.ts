@@ -20,9 +20,12 @@ import { clusterTime } from '../../../core/state/clusterState.ts'
 import { markGenerated } from '../removal/generatedObjects.ts'
 import { withUnusedRemoved } from '../removal/removeUnused.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
+import { toProxySteps } from '../domains/proxySetupStep.ts'
 import { withPrunedBuilds } from '../build/pruneBuilds.ts'
 
 const BUILT_FIELD = /^(?:image$|placement\.constraints$|platforms\.)/
+const FORWARDED_ADVICE =
+  'Traefik handles HTTPS. If the app builds links or checks origins, make it trust the X-Forwarded-Proto header.'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -55,6 +58,8 @@ export function deployPlan(
     return Promise.reject(
       new AppError('access.denied', 'Only an admin with access to all stacks can convert a Compose project.'),
     )
+  if (pendingPlan.proxySetup !== undefined && stacks !== null)
+    return Promise.reject(new AppError('access.denied', 'Setting up Traefik needs access to all stacks.'))
   if (blocked) return Promise.reject(blockedError(pendingPlan))
   const preparation = pendingPlan.plan.builds && prepareImages(pendingPlan, tools)
   return deployInTurn(
@@ -120,7 +125,7 @@ export async function startDeploy(
   { tools, turn }: { readonly tools: StackActionTools; readonly turn: Turn },
   signal: AbortSignal,
 ): Promise<AcceptedDeploy | Preparation> {
-  const { plan, replacement, images } = pendingPlan
+  const { plan, replacement, images, newDomains = [] } = pendingPlan
   const checked = await checkReplacement(pendingPlan, signal)
   if (checked.plan.blocked) throw blockedError(checked)
   const state = await tools.clusterState(signal)
@@ -135,7 +140,7 @@ export async function startDeploy(
     return prepareImages(pendingPlan, tools)
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
-  const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
+  const siteGuard = await tools.guardSites?.({ services, unchanged, newDomains }, signal)
   const configs = pendingPlan.services.flatMap(({ spec }) => usedObjects(spec).configs)
   const live = await readLiveSwarm(engine, signal, { stack: plan.stack, configs })
   assertPlanIsCurrent(pendingPlan, live)
@@ -158,6 +163,8 @@ export async function startDeploy(
   )
   for (const { message, hint } of plan.findings.filter(keepsOldFiles))
     tools.addAdvice?.({ text: `${message} ${hint}` })
+  if (newDomains.length > 0) tools.addAdvice?.({ text: FORWARDED_ADVICE })
+  const proxySteps = toProxySteps(pendingPlan.proxySetup, tools)
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
   return {
     kind: 'started',
@@ -165,7 +172,7 @@ export async function startDeploy(
     follow: {
       kind: 'steps',
       run: (steps, stop) => {
-        const updates = runDeploySteps(marked, existingIds, tools, steps, stop, callbacks)
+        const updates = runDeploySteps(marked, existingIds, tools, steps, stop, callbacks, proxySteps)
         const pruned = withPrunedBuilds(withSiteGuard(updates, siteGuard, stop), marked, tools, steps, stop)
         return withFingerprints(withUnusedRemoved(pruned, marked, tools, steps, stop))
       },

@@ -42,6 +42,7 @@ export interface DeployRun extends DeployProgress {
 /**
  * Runs the deploy. After the first error, it sends no more requests and reports which changes were applied.
  * @param existingIds IDs of the swarm's secrets and configs, by name
+ * @param first the steps to run before all others, and those to run after them
  */
 export function runDeploySteps(
   pending: PendingPlan,
@@ -50,6 +51,7 @@ export function runDeploySteps(
   stepTools: StepTools,
   signal: AbortSignal,
   callbacks: DeployRun['callbacks'] = {},
+  [first, last]: readonly [readonly Step[], readonly Step[]] = [[], []],
 ): AsyncGenerator<StepStatus> {
   const order = orderSteps(pending)
   const waitReasons = new Map<string, string>()
@@ -66,7 +68,7 @@ export function runDeploySteps(
     waitReasons,
   }
   const replacement = pending.replacement?.start(pending, tools.logins)
-  const steps = inPhases(listPhases(run, replacement?.steps ?? []))
+  const steps = inPhases([first, ...listPhases(run, replacement?.steps ?? []), last])
   const { changed } = order
   const summary: StepsSummary = {
     now: () =>

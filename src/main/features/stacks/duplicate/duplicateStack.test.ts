@@ -200,3 +200,16 @@ test.each([
   expect(spec?.Labels).toEqual(isCopied ? expect.objectContaining(labels) : undefined)
   expect(notes).toEqual(isCopied ? [] : [expect.stringContaining(`${address}:81`)])
 })
+
+test.each([false, true])('leaves out a project’s domain (other cluster: %s)', (isOther) => {
+  const labels = {
+    'swarmdeck.domains': 'shop.test',
+    'traefik.enable': 'true',
+    'traefik.swarm.network': 'traefik',
+    'traefik.http.routers.shop_web.rule': 'Host(`shop.test`)',
+  }
+  const routes = { web: { domains: ['shop.test'], port: 80, network: 'traefik', labels } }
+  const { spec, notes } = duplicate({}, { 'x-swarmdeck': { origin: 'folder', routes } }, isOther)
+  expect(JSON.stringify(spec)).not.toMatch(/traefik|shop\.test/)
+  expect(notes).toEqual([expect.stringContaining('The copy does not get shop.test')])
+})

@@ -15,7 +15,7 @@ import { findMigrations } from '../startOrder/readStartOrder.ts'
 import { containersOf, type CopyContext, type CopyOptions, createRenamer } from './copyContext.ts'
 import { separateMounts } from './separateMounts.ts'
 import { omitPortRelay, releasePorts, separateNetworks } from './separateNetworks.ts'
-import { createLabelRewriter, mapDomains } from './separateRoutes.ts'
+import { createLabelRewriter, mapDomains, withoutProjectRoutes } from './separateRoutes.ts'
 
 /** Swarmdeck's other labels describe the original: its URLs, its shared folders or its auto-deploy. */
 const COPIED_LABELS = new Set([
@@ -29,10 +29,12 @@ const COPIED_LABELS = new Set([
 
 /** `notes` lists what the user must check. The Compose file starts with the notes and the changes. */
 export function duplicateStack(
-  original: LiveStack,
+  live: LiveStack,
   options: CopyOptions,
 ): { source: StackSource; notes: string[] } {
-  const context: CopyContext = { ...options, original, changes: new Set(), warnings: new Set() }
+  const warnings = new Set<string>()
+  const original = withoutProjectRoutes(live, warnings)
+  const context: CopyContext = { ...options, original, changes: new Set(), warnings }
   const services = omitPortRelay(context)
   const copy: LiveStack = structuredClone({ ...original, services, stack: options.name, secrets: [] })
   runMigrations(copy)

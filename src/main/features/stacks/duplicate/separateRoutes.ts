@@ -1,6 +1,9 @@
 // Keeps a stack's copy from receiving the original's requests.
+import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
+import { DOMAINS_LABEL, toRouterName } from '../../../../shared/compose/projectDomains.ts'
 import { readDefinitions, splitList, toLocalName } from '../../../../shared/network/traefikDefinitions.ts'
 import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
+import { withoutRoute } from '../../../core/proxy/traefikLabels.ts'
 import { containersOf, type CopyContext } from './copyContext.ts'
 
 type Labels = Record<string, string>
@@ -19,6 +22,26 @@ const labelSetsOf = (stack: LiveStack): Labels[] => [
 ]
 const findHosts = (rule: string): string[] => rule.match(HOST_MATCHER)?.join().match(QUOTED_HOST) ?? []
 const toDnsLabel = (name: string): string => name.toLowerCase().replace(/[^a-z\d]+/g, '-')
+
+/** A domain that the user gave to a project's service is a setting of that stack only. */
+export function withoutProjectRoutes(live: LiveStack, warnings: Set<string>): LiveStack {
+  const stack = structuredClone(live)
+  for (const { Spec } of stack.services) {
+    const domains = Spec.Labels[DOMAINS_LABEL]
+    if (domains === undefined) continue
+    warnings.add(
+      `The copy does not get ${domains}. To reach its service, publish a port or add Traefik labels.`,
+    )
+    const name = getProxyNetwork(Spec.Labels)
+    const id = stack.networks.find(({ Name }) => Name === name)?.Id
+    Spec.Labels = withoutRoute(toRouterName(Spec.Name), Spec.Labels).labels
+    // With an alias, the project's own file attached the service.
+    Spec.TaskTemplate.Networks = Spec.TaskTemplate.Networks.filter(
+      ({ Target, Aliases }) => Aliases.length > 0 || (Target !== id && Target !== name),
+    )
+  }
+  return stack
+}
 
 /** Maps each domain of the original to a subdomain for the copy. */
 export function mapDomains({ original, name }: CopyContext): Map<string, string> {

@@ -8,6 +8,7 @@ import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dropKey, mapIn, seqIn } from '../../../../shared/yaml/yamlNodes.ts'
 import { adaptStack, type AdaptResult } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import type { AdaptOptions } from '../../../core/compose/adaptToSwarm/ruleContext.ts'
+import { withRoutes } from '../../../core/compose/projectRoutes.ts'
 import { withoutBuildNames } from '../build/nameBuilds.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
@@ -64,13 +65,13 @@ const listServices = ({ files, compose }: StackSource) =>
     .flatMap(({ text }) => Object.entries(recordOf(parseComposeRoot(text)['services'])))
 
 /**
- * Removes the image names and pins that plans added to a project's files, so that they cannot cause a merge conflict.
+ * Removes the image names, routes and pins that plans added to a project's files, so that they cannot cause a merge conflict.
  * `restore` adds the pins to the merged files, unless a service is gone or has its own pin by then.
  */
 export function setAsideGenerated(deployed: StackSource, translated: StackSource) {
   const own = listPins(translated)
   const pins = [...listPins(deployed)].filter(([service]) => !own.has(service))
-  const unnamed = withoutBuildNames(deployed)
+  const unnamed = withRoutes(withoutBuildNames(deployed), {})
   const files = unnamed.files.map((file) => {
     if (!deployed.compose.includes(file.path) || pins.length === 0) return file
     const yaml = new YamlFile(file.path, file.text)

@@ -1,5 +1,6 @@
 // The third phase of a plan: runs the preflight and the stack's own checks on the changes, and lists all findings.
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { proxyNetwork } from '../../../../shared/network/proxyService.ts'
 import { CONTAINER_FILES_CODE, listRisks, runPreflight, toPlanFindings } from '../../preflight/index.ts'
 import { getAssignedPorts, planHostFolders, publishedPorts } from '../../services/index.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
@@ -79,7 +80,7 @@ function listFindings(
   { services, localBuilds, findings }: StackChanges,
   { requests, live, stackServices, liveRevisions, state, nodes, inspection, ...observed }: ObservedSwarm,
   { problems, existingProblems }: Awaited<ReturnType<typeof runPreflight>>,
-  { stack, replacedProject }: PlanOptions,
+  { stack, replacedProject, setsUpProxy }: PlanOptions,
 ): PlanFinding[] {
   const items = services.map(({ item }) => item)
   const unchanged = new Set(items.flatMap(({ name, verb }) => (verb === 'leave' ? name : [])))
@@ -96,7 +97,9 @@ function listFindings(
       managerId: state.info?.nodeId,
       nodes,
       replacedProject,
-    }),
+    }).filter(
+      ({ code, item }) => !(setsUpProxy && code === 'plan.networkMissing' && item === proxyNetwork.name),
+    ),
     ...checks.findMissingExternals(requests, live),
     ...checks.findLongNames(requests),
     ...checks.findNameConflicts(services, stack),

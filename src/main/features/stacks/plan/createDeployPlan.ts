@@ -30,6 +30,8 @@ export interface PlanOptions extends PlanRequest {
   readonly isSameSecret: (id: string, data: string) => boolean | null
   /** The images that can be built if no node has them. */
   readonly builds?: readonly ImageBuild[]
+  /** If true, Traefik's network need not exist yet. */
+  readonly setsUpProxy?: boolean
   /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }

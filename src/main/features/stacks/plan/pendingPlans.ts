@@ -16,6 +16,7 @@ import type { VolumeFill } from './planVolumeFiles.ts'
 import type { ProjectService, ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 import type { Replacement } from './replacement.ts'
+import type { ProxySetup } from '../domains/proxySetupStep.ts'
 import type { ImageWork } from '../build/planBuiltImages.ts'
 
 export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'canKeepImage'> {
@@ -73,6 +74,9 @@ export interface PendingPlan {
   readonly renamedObjects?: ReadonlyMap<string, string> | undefined
   readonly services: readonly DesiredService[]
   readonly images?: ImageWork
+  readonly proxySetup?: ProxySetup | undefined
+  /** The domains whose route this deploy adds or moves to another port. */
+  readonly newDomains?: readonly string[]
   readonly folders?: readonly NewHostFolder[]
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]

@@ -32,6 +32,8 @@ import {
 } from './planningPhases.ts'
 import { findHistoryProblems } from './findHistoryProblems.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { withRoutes } from '../../../core/compose/projectRoutes.ts'
+import { planRoutes } from '../domains/planRoutes.ts'
 import { nameBuilds } from '../build/nameBuilds.ts'
 
 /**
@@ -47,16 +49,18 @@ export async function planSource(
   const load = async (source: StackSource) => assertValid(await loader(source, signal), request)
   const { builds: resolved } = await load(request.source)
   const named = await nameBuilds(request.source, { ...request, git: context.stacks.git, resolved }, signal)
-  const original = await load(named.source)
+  const unrouted = withRoutes(named.source, {})
+  const original = await load(unrouted)
   const planning = await startPlanning(context, request, original.file, signal)
 
-  const versioned = await chooseObjectVersions(planning, named.source, loader)
+  const versioned = await chooseObjectVersions(planning, unrouted, loader)
   // The editor does not show the pins, so line numbers must refer to the files without them.
   const unpinned = await load(versioned.source)
 
   const isProject = request.rollbackTarget === undefined && readProjectRecord(named.source) !== null
   const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
-  const edited = pinned?.source ?? versioned.source
+  const routed = await planRoutes(planning)
+  const edited = withRoutes(pinned?.source ?? versioned.source, routed.routes)
   const { file } = await load(edited)
 
   const { source, fileFingerprints } = removeSecretValues(planning, edited, file, versioned.requested)
@@ -67,11 +71,13 @@ export async function planSource(
     listings: edited.listings,
     file,
     builds: named.builds,
+    setsUpProxy: routed.setup !== undefined,
     isSameSecret: (id, data) =>
       versioned.matchingIds?.has(id) === true || matchesFingerprint(planning.fingerprints, id, data),
     findings: [
       ...versioned.findings,
       ...(pinned?.findings ?? []),
+      ...routed.findings,
       ...findHistoryProblems(source, planning),
       ...unpinned.problems.filter(({ severity }) => severity === 'warning').map(toFinding),
       ...listProjectNotes(source),
@@ -92,6 +98,8 @@ export async function planSource(
     plan: { ...plan, ...(pinned && { storage: pinned.storage }) },
     newestRevision: planning.newest,
     renamedObjects: versioned.renamed,
+    proxySetup: routed.setup,
+    newDomains: routed.newDomains,
     ...(fileFingerprints && { fileFingerprints }),
     unsetVariables: findUnsetVariables(unpinned.problems, unpinned.check),
   }
@@ -175,10 +183,12 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   place,
 })
 
-const listProjectNotes = (source: StackSource): PlanFinding[] =>
-  readProjectRecord(source)?.notes.map((note) => ({
-    ...note,
-    code: `compose.${note.code}`,
-    item: null,
-    place: null,
-  })) ?? []
+/** A note about published ports does not apply to services that have a domain instead. */
+function listProjectNotes(source: StackSource): PlanFinding[] {
+  const { notes = [], routes = {} } = readProjectRecord(source) ?? {}
+  return notes.flatMap(({ services, ...note }) =>
+    services?.every((key) => Object.hasOwn(routes, key))
+      ? []
+      : { ...note, code: `compose.${note.code}`, item: null, place: null },
+  )
+}

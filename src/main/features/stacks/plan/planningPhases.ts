@@ -28,9 +28,10 @@ import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProjec
 import { pinStack } from '../storageNode/pinStack.ts'
 import type { Replacement } from './replacement.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts'
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 
-export interface PlanRequest {
+export interface PlanRequest extends DomainOptions {
   readonly connectionId: string
   readonly stack: string
   readonly source: StackSource

@@ -1,6 +1,7 @@
 // Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts'
 import { hasAllValues, withInheritedVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { planSource } from '../plan/planFromFiles.ts'
@@ -10,7 +11,7 @@ import type { StackTools } from '../stackTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
 import type { PlanContext } from '../plan/planningPhases.ts'
 
-export interface PlanRevisionOptions {
+export interface PlanRevisionOptions extends DomainOptions {
   readonly connectionId: string
   readonly stack: string
   /** The revision's ID. */
@@ -60,7 +61,7 @@ export function getRevisionSource(
  */
 export async function planRevision(
   context: PlanContext,
-  { connectionId, stack, revision: id, prune, resolveImage, unreviewed }: PlanRevisionOptions,
+  { connectionId, stack, revision: id, prune, resolveImage, unreviewed, domains, email }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
   await context.stacks.history.sync(connectionId, stack, signal)
@@ -92,6 +93,8 @@ export async function planRevision(
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
         secretBaseline: unreviewed ? { isRollback: true } : undefined,
         rollbackTarget: targetRevision,
+        domains,
+        email,
       },
       signal,
     )

@@ -22,7 +22,7 @@ import {
 import { joinNames, lowerFirst } from '../../../../../shared/text/strings.ts'
 import { isLoopbackAddress, isWildcardAddress } from '../../../../../shared/network/portRelay.ts'
 import { parseBinding, splitPort, type Binding } from '../../resolve/shortSyntax.ts'
-import { findBuiltDatabase } from './builtImage.ts'
+import { findBuiltDatabase, readStages } from './builtImage.ts'
 import { isConvertedPort } from './convertedPorts.ts'
 
 /** The relay's configuration must fit in an environment variable. */
@@ -47,6 +47,16 @@ export function portId(item: unknown): string {
 
 export const readBinding = (context: RuleContext, item: unknown): Binding | null =>
   parseBinding(item, (text) => expandVariables(context, text))
+
+/** The TCP ports that the service may listen on. Must run before its ports are adapted. */
+export function listContainerPorts(context: RuleContext): number[] {
+  const declared = ['ports', 'expose']
+    .flatMap((key) => seqIn(context.node, key)?.items ?? [])
+    // Each port of a range would make the record long.
+    .flatMap((item) => readBinding(context, item)?.ports[0] ?? [])
+    .flatMap(({ target, protocol }) => (protocol === 'udp' ? [] : target))
+  return [...new Set([...declared, ...(readStages(context)?.ports ?? [])])]
+}
 
 /** nginx cannot return a UDP response through a Unix socket. */
 export const canRelay = ({ address, ports }: Binding): boolean =>
@@ -203,6 +213,7 @@ export function adaptEndpoints(services: readonly RuleContext[]): void {
     code: 'routingMesh',
     message: `The routing mesh hides clients’ addresses from ${joinNames(published.map(({ service }) => service ?? ''))}.`,
     hint: 'If a service needs them, publish its ports with “mode: host”.',
+    services: published.map(({ service }) => service ?? ''),
   })
 }
 

@@ -99,12 +99,14 @@ export function proposeBuildSettings(top: RuleContext): void {
 
 /** Empty values are left out. */
 export function writeRecord(root: YAMLMap, { builds, ...literal }: ProjectRecord): void {
-  // Variables are substituted in the whole file. Only the builds use them, so escape `$` everywhere else.
-  const record = toMap(literal, escapeDollars)
+  const record = toRecordMap(literal)
   record.items.push(...toMap({ builds }, String).items)
   dropKey(root, PROJECT_KEY)
   root.items.push(new Pair(Object.assign(plainScalar(PROJECT_KEY), { spaceBefore: true }), record))
 }
+
+/** Variables are substituted in the whole file. Only the builds use them, so `$` is escaped everywhere else. */
+export const toRecordMap = (fields: object): YAMLMap => toMap(fields, escapeDollars)
 
 function toMap(record: object, escape: (text: string) => string): YAMLMap {
   const map = new YAMLMap()

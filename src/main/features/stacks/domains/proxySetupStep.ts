@@ -6,7 +6,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { parseProxyConfig, type Proxy } from '../../../core/proxy/traefikLabels.ts'
-import { setUpProxy } from './setUpProxy.ts'
+import { proxyNetworkStep, setUpProxy } from './setUpProxy.ts'
 import { parseTraefikArgs } from '../../../../shared/network/traefikOptions.ts'
 
 export const getPlannedProxy = (settings: ProxySettings): Proxy | null => {
@@ -20,8 +20,9 @@ export async function proxySetupStep(
   settings: ProxySettings,
   tools: ActionTools,
   signal: AbortSignal,
+  leaving: readonly string[] = [],
 ): Promise<Step> {
-  const { follow } = await setUpProxy(engine, { kind: 'app.proxy', ...settings }, tools, signal)
+  const { follow } = await setUpProxy(engine, { kind: 'app.proxy', ...settings }, tools, signal, leaving)
   return {
     title: `Set up Traefik on ${settings.node}`,
     async *run(stepTools, stopSignal) {
@@ -33,4 +34,31 @@ export async function proxySetupStep(
       return { state: 'done', detail: `Traefik is running on ${settings.node}` }
     },
   }
+}
+
+export interface ProxySetup {
+  readonly settings: ProxySettings
+  /** The stack's services that must give up port 80 or 443 first. */
+  readonly after: readonly string[]
+}
+
+/** Returns the steps before and after a stack's services. If its ports are free, Traefik starts before any port closes. */
+export function toProxySteps(
+  setup: ProxySetup | undefined,
+  tools: ActionTools,
+): [first: Step[], last: Step[]] {
+  if (setup === undefined) return [[], []]
+  const { settings, after } = setup
+  const step: Step = {
+    title: `Set up Traefik on ${settings.node}`,
+    gates: after.map((id) => ({ id, label: id })),
+    abortsAllOnError: true,
+    async *run(stepTools, signal) {
+      const checked = await proxySetupStep(await stepTools.engine(signal), settings, tools, signal, after)
+      return yield* checked.run(stepTools, signal)
+    },
+  }
+  return after.length === 0
+    ? [[step], []]
+    : [[{ ...proxyNetworkStep(tools), abortsAllOnError: true }], [step]]
 }

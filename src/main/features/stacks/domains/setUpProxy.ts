@@ -1,11 +1,11 @@
-// Sets up Traefik as the reverse proxy for apps, or changes its settings.
+// Sets up Traefik as the reverse proxy for apps and projects, or changes its settings.
 import { z } from 'zod'
 import { commandLine, type ActionOf } from '../../../../shared/actions/index.ts'
 import { createNetwork as createNetworkDescription } from '../../../../shared/actions/networks.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { proxySettings } from '../../../../shared/model/apps/proxy.ts'
+import { proxySettings, type ProxySettings } from '../../../../shared/model/apps/proxy.ts'
 import {
   updateProxyArgs,
   isTraefik,
@@ -31,7 +31,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { createNetwork } from '../../networks/index.ts'
 import { updateServiceSpec, createService } from '../../services/index.ts'
-import { inspectNodes } from '../../stacks/index.ts'
+import { inspectNodes } from '../plan/inspectNodes.ts'
 import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
 import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
 
@@ -43,13 +43,12 @@ interface ProxyContext {
   readonly node: SwarmNode
   /** The Traefik service that Swarmdeck set up earlier. */
   readonly existing: Service | null
-  readonly hasNetwork: boolean
 }
 
 /** Throws AppError `input.invalid` for an unusable node, or `engine.conflict` if another service conflicts with Traefik. */
 function resolveProxyContext(
-  { node: hostname }: SetUpProxy,
-  { nodes, services, networks }: ClusterState,
+  { node: hostname }: ProxySettings,
+  { nodes, services }: ClusterState,
 ): ProxyContext {
   const node = [...nodes.values()].find((each) => each.hostname === hostname && each.role === 'manager')
   if (node === undefined)
@@ -85,20 +84,29 @@ function resolveProxyContext(
           : 'Rename or remove that service first.',
       },
     )
-  const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
-  return { node, existing, hasNetwork }
+  return { node, existing }
 }
 
-/** Throws AppError `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */
-async function assertPortsAvailable(
-  { node, existing }: ProxyContext,
+const hasProxyNetwork = ({ networks }: ClusterState): boolean =>
+  [...networks.values()].some(({ name }) => name === proxyNetwork.name)
+
+/**
+ * Also throws AppError `engine.conflict`, naming the service or container that uses port 80 or 443 on the node.
+ * @param leaving the services that give up those ports first
+ */
+export async function checkProxySetup(
+  settings: ProxySettings,
   state: ClusterState,
-  tools: ActionTools,
+  tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
-): Promise<void> {
-  const ingressPorts = [...state.services.values()].flatMap(({ id, name, ports }) =>
+  leaving: readonly string[] = [],
+): Promise<ProxyContext> {
+  const context = resolveProxyContext(settings, state)
+  const { node, existing } = context
+  const isOther = (service: string | null) => service !== existing?.name && !leaving.includes(service ?? '')
+  const ingressPorts = [...state.services.values()].flatMap(({ name, ports }) =>
     ports
-      .filter(({ mode, protocol }) => mode === 'ingress' && protocol === 'tcp' && id !== existing?.id)
+      .filter(({ mode, protocol }) => mode === 'ingress' && protocol === 'tcp' && isOther(name))
       .map(({ published }) => ({ port: `${published}/tcp`, holder: `Service ${name}` })),
   )
   const ports = new Set(proxyPorts.map((port) => `${port}/tcp`))
@@ -112,13 +120,13 @@ async function assertPortsAvailable(
     signal,
   )
   const hostPorts = (usage.holders.get(node.id) ?? [])
-    .filter(({ service }) => existing === null || service !== existing.name)
+    .filter(({ service }) => isOther(service))
     .map(({ port, service, container }) => ({
       port,
       holder: service === null ? `Container ${container}` : `Service ${service}`,
     }))
   const portsInUse = [...ingressPorts, ...hostPorts].filter(({ port }) => ports.has(port))
-  if (portsInUse.length === 0) return
+  if (portsInUse.length === 0) return context
   const holders = Map.groupBy(portsInUse, ({ holder }) => holder)
   const messages = [...holders].map(([holder, usedPorts]) => {
     const numbers = [...new Set(usedPorts.map(({ port }) => port.replace('/tcp', '')))]
@@ -137,9 +145,7 @@ export async function previewProxy(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const state = await tools.clusterState(signal)
-  const context = resolveProxyContext(request, state)
-  const { node, existing, hasNetwork } = context
-  await assertPortsAvailable(context, state, tools, signal)
+  const { node, existing } = await checkProxySetup(request, state, tools, signal)
   const isChangingNode = existing !== null && readProxySettings(existing.labels)?.node !== request.node
   const isSame = existing !== null && hasSameSettings(existing.labels, request)
   return {
@@ -191,7 +197,7 @@ export async function previewProxy(
     commands:
       existing === null
         ? [
-            ...(hasNetwork ? [] : commandLine(createNetworkAction)),
+            ...(hasProxyNetwork(state) ? [] : commandLine(createNetworkAction)),
             ...commandLine({ kind: 'service.create', draft: proxyDraft(request) }),
           ]
         : updateCommands(request, (await readService(engine, existing.id, signal)).Spec),
@@ -204,6 +210,17 @@ export async function previewProxy(
  */
 const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
   JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))
+
+export const proxyNetworkStep = (tools: Pick<ActionTools, 'clusterState'>): Step => ({
+  title: `Create the network ${proxyNetwork.name}`,
+  async *run(stepTools, signal) {
+    yield { detail: '' }
+    if (hasProxyNetwork(await tools.clusterState(signal)))
+      return { state: 'skipped', detail: 'Already exists' }
+    await createNetwork(await stepTools.engine(signal), createNetworkAction, signal)
+    return { state: 'done', detail: 'Created' }
+  },
+})
 
 const container = z.looseObject({ Args: z.array(z.string()).nullish() }).nullish()
 const argsOf = (spec: RawSpec): readonly string[] =>
@@ -253,11 +270,10 @@ export async function setUpProxy(
   request: SetUpProxy,
   tools: ActionTools,
   signal: AbortSignal,
+  leaving: readonly string[] = [],
 ): Promise<AcceptedAction> {
   const state = await tools.clusterState(signal)
-  const context = resolveProxyContext(request, state)
-  await assertPortsAvailable(context, state, tools, signal)
-  const { existing, hasNetwork } = context
+  const { existing } = await checkProxySetup(request, state, tools, signal, leaving)
   if (existing !== null) {
     const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(request, spec)
     const { before, warnings } = await updateServiceSpec(engine, existing.id, { apply }, signal)
@@ -271,15 +287,6 @@ export async function setUpProxy(
       action: request,
       commands: updateCommands(request, before.Spec),
     }
-  }
-  const network: Step = {
-    title: `Create the network ${proxyNetwork.name}`,
-    async *run(stepTools, stopSignal) {
-      yield { detail: '' }
-      if (hasNetwork) return { state: 'skipped', detail: 'Already exists' }
-      await createNetwork(await stepTools.engine(stopSignal), createNetworkAction, stopSignal)
-      return { state: 'done', detail: 'Created' }
-    },
   }
   const service: Step = {
     title: `Start ${proxyVersion} on ${request.node}`,
@@ -305,7 +312,7 @@ export async function setUpProxy(
       kind: 'steps',
       run: (stepTools, stopSignal) =>
         runSteps(
-          [network, service],
+          [proxyNetworkStep(tools), service],
           {
             done: () => `Traefik is running on ${request.node}`,
             describeState: () => 'Traefik may have been created but is not running',

@@ -1,0 +1,118 @@
+// Domains on a simulated swarm. domains.lab.ts covers Traefik and its certificates.
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import Docker from 'dockerode'
+import { startDemoEngine } from '../../demo/engine.ts'
+import { startFastClock } from '../../testing/fastClock.ts'
+import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
+
+vi.setConfig({ testTimeout: 60_000 })
+beforeAll(startFastClock)
+
+const web = (more = 'ports: ["8080:80"]', tag = '1.27') =>
+  `web: { image: "nginx:${tag}", restart: always, ${more} }`
+const EMAIL = '--email ops@shop.test'
+
+async function start(...services: string[]) {
+  const demo = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false, speed: 100 })
+  onTestFinished(() => demo.close())
+  const docker = new Docker({ socketPath: demo.socketPath })
+  const env = { DOCKER_HOST: `unix://${demo.socketPath}`, SWARMDECK_SITE_CHECKS: 'off' }
+  /** Each command runs in a new clone. */
+  const run = async (code: number, line: string, changed = services, name = 'shop') => {
+    const files = { 'compose.yaml': `services:\n${changed.map((each) => `  ${each}\n`).join('')}` }
+    const { out, err, ...result } = await createProjectFolder(name, files, { env }).run(line)
+    expect(result.code, out + err).toBe(code)
+    return out + err
+  }
+  async function inspect(name = 'shop_web') {
+    const { Spec } = await docker.getService(name).inspect()
+    return {
+      rule: Spec.Labels[`traefik.http.routers.${name}.rule`],
+      port: Spec.Labels[`traefik.http.services.${name}.loadbalancer.server.port`],
+      published: Spec.EndpointSpec?.Ports?.map((each: { PublishedPort: number }) => each.PublishedPort) ?? [],
+      aliases: Spec.TaskTemplate.Networks.map((each: { Aliases?: string[] }) => each.Aliases?.join() ?? ''),
+    }
+  }
+  const listServices = async () => (await docker.listServices()).map(({ Spec }) => Spec?.Name).toSorted()
+  return { run, inspect, listServices, docker }
+}
+
+test('sets up Traefik, closes the port, and keeps the domain until it is removed', async () => {
+  const { run, inspect, listServices } = await start(web())
+  await run(0, 'up')
+  expect(await run(1, 'up --domain web=shop.test')).toContain('pass --email')
+  expect(await run(0, `up --domain web=shop.test ${EMAIL} --dry-run`)).toMatch(/Traefik will start on/)
+  expect(await listServices()).toEqual(['shop_web'])
+  const output = await run(0, `up --domain web=Shop.test ${EMAIL}`)
+  expect(output).toMatch(/port 80 of web, which is then no longer published[^]*X-Forwarded-Proto/)
+  expect(output).toMatch(/is live at https:\/\/shop.test\/?\n/)
+  expect(output).not.toMatch(/routing mesh|Warning/)
+  const routed = { rule: 'Host(`shop.test`)', port: '80', published: [], aliases: ['web', ''] }
+  expect([await inspect(), await listServices()]).toEqual([routed, ['shop_web', 'traefik']])
+
+  expect(await run(0, 'up')).toMatch(/^shop on .*\nNo changes/)
+  await run(0, 'up', [web('ports: ["8080:8000"]', '1.28')])
+  expect(await inspect()).toEqual({ ...routed, port: '8000' })
+  await run(0, 'rollback shop 1')
+  expect(await inspect()).toEqual(routed)
+  await run(0, 'up --domain web=a.test,b.test --domain web=c.test')
+  expect((await inspect()).rule).toBe('Host(`a.test`) || Host(`b.test`) || Host(`c.test`)')
+  await run(0, 'up --domain web=none')
+  expect(await inspect()).toEqual({ published: [8080], aliases: ['web'] })
+})
+
+test('starts Traefik after the service has given up port 80', async () => {
+  const { run, inspect } = await start(web('ports: ["80:80"]'))
+  await run(0, 'up')
+  expect(await run(0, `up --domain web=shop.test ${EMAIL}`)).toMatch(/web updated[^]*Traefik/)
+  expect((await inspect()).published).toEqual([])
+})
+
+test('gives several services their domains, and moves one', async () => {
+  const admin = 'admin: { image: "nginx:1.27", expose: [9000] }'
+  const { run, inspect } = await start(web('ports: ["127.0.0.1:8080:80"]'), admin)
+  const output = await run(0, `up --domain web=shop.test --domain admin=admin.test ${EMAIL}`)
+  expect(output).not.toContain('Warning')
+  expect([(await inspect()).port, (await inspect('shop_admin')).port]).toEqual(['80', '9000'])
+  await run(0, 'up --domain admin:81=shop.test')
+  expect((await inspect()).rule).toBeUndefined()
+  await run(0, 'up')
+  expect(await inspect('shop_admin')).toMatchObject({ rule: 'Host(`shop.test`)', port: '81' })
+  expect(await run(0, 'up --prune', [web()])).toMatch(/shop.test will not work[^]*--domain SERVICE=none/)
+})
+
+test.each([
+  [[web(), 'caddy: { image: caddy, ports: ["443:443"] }'], 'web=shop.test', /has its own proxy: caddy/],
+  [
+    [web('labels: { traefik.http.routers.a.rule: "Host(`a.test`)" }')],
+    'web:80=shop.test',
+    /own Traefik labels/,
+  ],
+  [[web('network_mode: host')], 'web:80=shop.test', /uses the node’s network/],
+  [[web('init: true')], 'web=shop.test', /port of web is unknown/],
+  [[web()], 'wob=shop.test', /no service wob/],
+  [[web()], 'shop.test', /needs a service and a domain/],
+  [[web()], 'web=https://shop.test', /Enter a domain/],
+  [[web()], 'web=a`)||Host(`b.test', /Enter a domain/],
+  [[web()], 'web:0=shop.test', /--domain/],
+  [[web(), web('expose: [80]').replace('web', 'b')], 'web=shop.test --domain b=shop.test', /already has/],
+])('refuses %j with --domain %s', async (services, flag, message) => {
+  const { run, listServices } = await start(...services)
+  expect(await run(1, `up --domain ${flag} ${EMAIL}`)).toMatch(message)
+  expect(await listServices()).toEqual([])
+})
+
+test('refuses another stack’s domain, and a port that another stack holds', async () => {
+  const { run, docker } = await start(web())
+  await run(0, 'up', [web('ports: ["80:80"]')], 'old')
+  expect(await run(1, `up --domain web=shop.test ${EMAIL}`)).toContain('Service old_web uses port 80')
+  await run(0, `up --domain web=shop.test ${EMAIL}`, [web('ports: ["80:80"]')], 'old')
+  expect(await run(1, 'up --domain web=shop.test')).toContain('old_web already has the domain shop.test')
+  await run(0, 'up --domain web=other.test')
+
+  // Other changes are still possible without Traefik, and the email brings it back.
+  await docker.getService('traefik').remove()
+  expect(await run(0, 'up', [web(undefined, '1.28')])).toMatch(/Warning: A domain needs/)
+  expect(await run(0, `up ${EMAIL}`, [web(undefined, '1.28')])).toContain('Traefik')
+  await docker.getService('traefik').inspect()
+})

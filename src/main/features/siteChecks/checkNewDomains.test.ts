@@ -1,0 +1,87 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { runSiteGuard, type SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
+import { withNewDomains } from './checkNewDomains.ts'
+import { listSites } from './listSites.ts'
+import type { ProbeResult } from './probeSite.ts'
+
+const answer = (code: number, subject?: string): ProbeResult => ({
+  kind: 'answer',
+  address: '10.0.0.1',
+  code,
+  isPlain404: code === 404,
+  certificate: subject
+    ? { subject, issuer: subject, trusted: false, validTo: new Date(4e12), fingerprint: '' }
+    : null,
+})
+const unavailable = () => Promise.reject(new Error('unavailable'))
+
+async function check(
+  respond: (seconds: number) => ProbeResult,
+  earlier: SiteVerdict | null = null,
+  more = {},
+) {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  const startedAt = Date.now()
+  const seconds = () => (Date.now() - startedAt) / 1000
+  const labels = {
+    'traefik.http.routers.web.rule': 'Host(`a.test`)',
+    'traefik.http.routers.web.tls.certresolver': 'letsencrypt',
+    'traefik.http.services.web.loadbalancer.server.port': '80',
+    ...more,
+  }
+  const services = [sampleService({ id: 'web', labels, running: 1 })]
+  const state = sampleState({ services })
+  const guard = withNewDomains(
+    // oxlint-disable-next-line require-yield
+    async function* () {
+      return earlier
+    },
+    ['a.test'],
+    {
+      readView: async () => ({ state, services, sites: listSites(state) }),
+      tools: { probe: async () => respond(seconds()), engine: unavailable, host: unavailable },
+    },
+  )
+  const result = (async () => {
+    for (const updates = runSiteGuard(guard, String, new AbortController().signal); ;) {
+      const { done, value } = await updates.next()
+      if (done === true) return { ...value, seconds: seconds() }
+    }
+  })()
+  await vi.runAllTimersAsync()
+  return result
+}
+
+const passed = { state: 'converged', detail: 'The site check passed' }
+
+test.each([
+  ['nothing', answer(200), 0],
+  ['the app', answer(502), 100],
+  ['the certificate', answer(200, 'TRAEFIK DEFAULT CERT'), 30],
+])('waits for %s', async (_, before, seconds) => {
+  expect(await check((now) => (now < seconds ? before : answer(200)))).toEqual({ ...passed, seconds })
+})
+
+test.each([
+  [answer(502), 'failed', 120, /not responding on port 80/],
+  [answer(500), 'converged', 60, /Responds with 500/],
+  [answer(200, 'TRAEFIK DEFAULT CERT'), 'converged', 60, /No certificate yet/],
+  [{ kind: 'noRecord' } as const, 'converged', 0, /No DNS record/],
+])('reports %j', async (probe, state, seconds, detail) => {
+  const expected = { state, seconds, isUnverified: true, detail: expect.stringMatching(detail) }
+  expect(await check(() => probe)).toEqual(expected)
+})
+
+test('keeps the result of the other sites', async () => {
+  const failed = { state: 'failed', detail: 'b.test is down' } as const
+  expect(await check(() => answer(200), failed)).toMatchObject(failed)
+  const unknown = { state: 'converged', detail: 'Could not verify b.test', isUnverified: true } as const
+  expect(await check(() => answer(200), unknown)).toMatchObject(unknown)
+})
+
+test('skips a service whose checks are off', async () => {
+  const result = await check(() => answer(502), null, { 'swarmdeck.check': 'false' })
+  expect(result).toEqual({ state: 'converged', detail: expect.any(String), seconds: 0 })
+})

@@ -1,0 +1,68 @@
+// Checks the domains that a deploy adds. A missing DNS record or certificate leaves the deploy unverified, but an app
+// that does not respond to Traefik fails it.
+import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
+import { checkSite } from './checkSite.ts'
+import {
+  POLL_INTERVAL_MS,
+  REQUEST_TIMEOUT_MS,
+  STARTUP_GRACE_MS,
+  type DeployGuardDeps,
+} from './checkSitesAfterDeploy.ts'
+import { isGatewayError, NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
+import { isRequested } from './listSites.ts'
+
+/** Covers Traefik's next refresh, and a certificate from Let’s Encrypt. */
+const ROUTE_GRACE_MS = 60_000
+
+type Deps = Pick<DeployGuardDeps, 'readView' | 'tools'>
+
+export const withNewDomains = (guard: SiteGuard, domains: readonly string[], deps: Deps): SiteGuard =>
+  async function* (signal) {
+    const verdict = yield* guard(signal)
+    if (domains.length === 0 || (verdict !== null && verdict.state !== 'converged')) return verdict
+    yield `Checking ${formatList(domains)}`
+    const results = await Promise.all(domains.map((domain) => waitForDomain(domain, deps, signal)))
+    if (signal.aborted)
+      return { state: 'stopped', detail: 'Deployed, but the check of the domain was stopped' }
+    const problems = [verdict, ...results]
+      .filter((each) => each !== null)
+      .filter(({ isUnverified }) => isUnverified)
+    if (problems.length === 0) return { state: 'converged', detail: 'The site check passed' }
+    return {
+      state: problems.some(({ state }) => state === 'failed') ? 'failed' : 'converged',
+      detail: problems.map(({ detail }) => detail).join('. '),
+      isUnverified: true,
+    }
+  }
+
+/** Returns null once the domain works. */
+async function waitForDomain(domain: string, deps: Deps, signal: AbortSignal): Promise<SiteVerdict | null> {
+  for (const startedAt = Date.now(); !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
+    const result = await checkDomain(domain, deps, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(
+      () => undefined,
+    )
+    if (result === null || result?.check.status === 'ok') return null
+    const { cause, text = 'It could not be checked', hint = '', record, code = 0 } = result?.check ?? {}
+    const isBroken = cause === 'service' && isGatewayError(code)
+    // Waiting changes neither a DNS record nor a certificate that Traefik already has.
+    const isSettled =
+      (cause === 'dns' && result?.probe.kind !== 'stalled' && code !== 404) ||
+      (cause === 'certificate' && text !== NO_CERTIFICATE_TEXT)
+    if (!isSettled && Date.now() - startedAt < (isBroken ? STARTUP_GRACE_MS : ROUTE_GRACE_MS)) continue
+    const detail = [`${domain} is not ready: ${text}.`, hint, record && `The record is ${record}`]
+    const state = isBroken ? 'failed' : 'converged'
+    return { state, detail: detail.filter(Boolean).join(' ').replace(/\.$/, ''), isUnverified: true }
+  }
+  return null
+}
+
+/** Returns null if the site's checks are off, and undefined if the site is not listed yet. */
+async function checkDomain(domain: string, { readView, tools }: Deps, signal: AbortSignal) {
+  const { state, sites } = await readView(signal)
+  const site = sites.find(({ url }) => URL.parse(url)?.hostname === domain)
+  if (site !== undefined && !isRequested(site)) return null
+  return site && checkSite(site, state, tools, signal, { workingAddress: null, listKnownSites: () => [] })
+}
