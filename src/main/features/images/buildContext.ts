@@ -165,13 +165,13 @@ export async function contextFromFolder(
 /** A link that has replaced the file is not followed, because it could lead out of the context. */
 async function* readLocalFile(path: string, size: number): AsyncGenerator<Uint8Array> {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW)
-  if (size > MAX_SYNC_READ_BYTES)
-    return yield* createReadStream('', { fd, highWaterMark: MAX_SYNC_READ_BYTES })
-  try {
-    yield readFileSync(fd)
-  } finally {
-    closeSync(fd)
-  }
+  if (size > MAX_SYNC_READ_BYTES) yield* createReadStream('', { fd, highWaterMark: MAX_SYNC_READ_BYTES })
+  else
+    try {
+      yield readFileSync(fd)
+    } finally {
+      closeSync(fd)
+    }
   await yieldIfBusy()
 }
 

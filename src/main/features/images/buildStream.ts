@@ -1,6 +1,6 @@
 // Builds and pushes images through the Engine API, streams the output, and explains failures.
 import { posix } from 'node:path'
-import { Readable } from 'node:stream'
+import { pipeline, type Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -88,7 +88,8 @@ export async function runBuild(
         )
       await build.pullBases()
       log(`Sending ${pluralize(context.files, 'file')}, ${formatPreciseBytes(context.bytes)}`)
-      archive = Readable.from(createTarStream(context.entries)).compose(createGzip({ level: 1 }))
+      // An error reaches the request through the last stream.
+      archive = pipeline(createTarStream(context.entries), createGzip({ level: 1 }), () => {})
     }
     const query = {
       version: '2',
