@@ -1,4 +1,5 @@
 // Formats a plan as a diff. The planner has already masked the secret values.
+import { withoutBuildFields } from '../../shared/compose/builtImages.ts'
 import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
 import { capitalize } from '../../shared/text/strings.ts'
 import type { Line } from './terminal.ts'
@@ -21,7 +22,7 @@ export function formatPlan(plan: StackPlan): (Line | string)[] {
   return [
     '',
     ...formatBuilds(plan),
-    ...plan.items.flatMap(formatItem),
+    ...withoutBuildFields(plan).flatMap(formatItem),
     '',
     `Plan: ${count('create')} to create, ${count('update', 'replace')} to update, ${count('remove')} to remove, ${count('leave')} unchanged.`,
   ]

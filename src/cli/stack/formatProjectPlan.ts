@@ -1,6 +1,7 @@
 // Formats the plan of `up` in the project's terms, without the internal names of its builds.
 import { isBuildConstraint } from '../../shared/apps/localImages.ts'
-import type { PlanField, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
+import { BUILT_IMAGE_PATTERN, willBuild, withoutBuildFields } from '../../shared/compose/builtImages.ts'
+import type { PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
 import { joinNames } from '../../shared/text/strings.ts'
 import { formatBuilds, formatItem, formatPlan, hasChanges } from './formatPlan.ts'
 
@@ -11,11 +12,10 @@ const STANDING_NOTES = new Set([
   'plan.cronjobLabels',
   'plan.scaledByLoad',
 ])
-const BUILT_IMAGE_PATTERN = /[\w.:/-]+_build(?:(?::[0-9a-f]{12}|@sha256:)[^\s,]*|(?=\]))/g
 const MAX_VALUES_LENGTH = 30
 
 export function formatProjectPlan(plan: StackPlan, isBrief: boolean) {
-  if (!isBrief || !hasChanges(plan)) return formatPlan({ ...plan, items: withoutBuildFields(plan) })
+  if (!isBrief || !hasChanges(plan)) return formatPlan(plan)
   const changed = listChanges(plan)
   // A mounted folder becomes one config for each file.
   const configs = changed.filter(({ kind, verb }) => kind === 'config' && verb === 'create')
@@ -58,43 +58,18 @@ export const toProjectNames = (
         : word,
     )
 
-const willBuild = ({ stack, builds = [] }: StackPlan, { kind, name }: PlanItem): boolean =>
-  kind === 'service' && builds.some(({ services }) => services.includes(name.slice(stack.length + 1)))
-
 /** A build's line stands for the services that only get its image. */
 const listChanges = (plan: StackPlan): PlanItem[] =>
-  withoutBuildFields(plan).filter(
-    (item) =>
-      item.verb !== 'leave' && !(item.verb === 'update' && item.fields.length === 0 && willBuild(plan, item)),
-  )
+  withoutBuildFields(plan).filter(({ verb, mayStay }) => verb !== 'leave' && !mayStay)
 
-const withoutBuildFields = (plan: StackPlan): PlanItem[] =>
-  plan.items.map((item) => ({
-    ...item,
-    fields: item.fields.flatMap((each) => hideBuild(each, willBuild(plan, item))),
-  }))
-
-function hideBuild(field: PlanField, isPending: boolean): PlanField[] {
-  const hide = (value: string | null) =>
-    value
-      ?.replaceAll(BUILT_IMAGE_PATTERN, 'built')
-      .split(', ')
-      .filter((each) => !isBuildConstraint(each))
-      .join(', ')
-  const [now = null, after = null] = [hide(field.now), hide(field.after)]
-  // The platforms are unknown until the image is built.
-  if (isPending && field.name.startsWith('platforms.')) return []
-  if (now === field.now && after === field.after) return [field]
-  if ((now || null) !== (after || null)) return [{ ...field, now: now || null, after: after || null }]
-  return field.name === 'image' && !isPending ? [{ ...field, now: 'current', after: 'another build' }] : []
-}
-
-function describeChange({ verb, kind, name, fields }: PlanItem, { stack }: StackPlan): string {
+function describeChange(item: PlanItem, plan: StackPlan): string {
+  const { verb, kind, name, fields } = item
   // Of a new service's settings, only the node that keeps its data is not in the user's file.
   const settings = fields.flatMap(({ name: key, now, after }) => {
     if (verb === 'create') return key === 'placement.constraints' ? `${after}` : []
+    if (key === 'image' && after?.includes(' ')) return willBuild(plan, item) ? [] : after
     const values = `${now ?? 'unset'} -> ${after ?? 'unset'}`
     return values.length > MAX_VALUES_LENGTH || values.includes('\n') ? key : `${key} ${values}`
   })
-  return `${kind === 'service' ? name.slice(stack.length + 1) : name}${settings.length > 0 ? `: ${joinNames(settings, 4)}` : ''}`
+  return `${kind === 'service' ? name.slice(plan.stack.length + 1) : name}${settings.length > 0 ? `: ${joinNames(settings, 4)}` : ''}`
 }

@@ -1,4 +1,5 @@
 // Lists a stack's revisions, and selects the target of a rollback.
+import { formatCode } from '../../shared/compose/builtImages.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
@@ -17,15 +18,22 @@ const OUTCOMES: Record<StackRevision['outcome'], string> = {
 /** Returns the exit code. */
 export async function showHistory(session: Session, report: Report): Promise<number> {
   report.revisions = await readRevisions(session)
-  const header = ['REVISION', 'TIME', 'OUTCOME', 'COMMIT', 'AUTHOR']
+  const header = ['REVISION', 'TIME', 'OUTCOME', 'COMMIT', 'AUTHOR', 'DESCRIPTION']
   const rows = [
     header,
-    ...report.revisions.map(({ number, at, outcome, commit, author, who }) => [
+    ...report.revisions.map(({ number, at, outcome, commit, author, who, ...rest }) => [
       String(number),
       at.replace(/\.\d+Z$/, 'Z'),
       OUTCOMES[outcome],
       commit?.slice(0, 7) ?? '-',
       author ?? who,
+      [
+        rest.live && (rest.live === 'all' ? 'Live' : 'Partly live'),
+        rest.rollbackTo && `Rollback to ${rest.rollbackTo}`,
+        formatCode({ ...rest, commit }).slice(8),
+      ]
+        .filter(Boolean)
+        .join(' · '),
     ]),
   ]
   const widths = header.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))

@@ -1,3 +1,5 @@
+import { describeBuiltImage, formatCode } from '../../shared/compose/builtImages.ts'
+import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
@@ -13,6 +15,9 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const call = { signal: session.startDeadline() }
   const cluster = await client.cluster.health({ connectionId }, call)
   const services = stack === '' ? [] : (await client.stacks.get({ connectionId, stack }, call)).members
+  const revisions = stack === '' ? [] : await client.stacks.revisions({ connectionId, stack }, call)
+  const live = revisions.filter((each) => each.live)
+  if (stack !== '') report.revisions = live
   const ids = new Set(services.map(({ id }) => id))
   const isRelevant = ({ kind, link }: HealthReason) =>
     stack === '' || kind === 'quorumLost' || ids.has(link?.id ?? '')
@@ -40,9 +45,13 @@ export async function showStatus(session: Session, report: Report): Promise<numb
       text: `${stack === '' ? 'Swarm' : `Stack ${stack}`} on ${session.address}: ${isUpdating ? 'updating' : overall}`,
       color: isUpdating ? 'yellow' : colors[overall],
     },
+    ...live.map(
+      (each) =>
+        `Revision ${each.number} is ${each.live === 'all' ? '' : 'partly '}live${each.commit ? `: ${formatCode(each)}` : ''}`,
+    ),
     ...rows.map(
       ({ name, running, desired, image, health, runningImages, nextRunAt }) =>
-        `  ${name.padEnd(width)}  ${(health === 'complete' ? health : isBetweenRuns({ health, running, nextRunAt }) ? 'waiting' : `${running}/${desired}`).padEnd(8)}  ${formatImages(runningImages, image)}`,
+        `  ${name.padEnd(width)}  ${(health === 'complete' ? health : isBetweenRuns({ health, running, nextRunAt }) ? 'waiting' : `${running}/${desired}`).padEnd(8)}  ${formatImages(runningImages, image, revisions)}`,
     ),
     ...reasons.map((reason) => ({
       text: `${capitalize(reason.severity)}: ${formatReason(reason)}`,
@@ -53,14 +62,19 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   return overall === 'healthy' ? 0 : 1
 }
 
-function formatImages(running: readonly string[], requested: string): string {
-  if (running.every((image) => image === requested)) return withoutDigest(requested)
+function formatImages(
+  running: readonly string[],
+  requested: string,
+  revisions: readonly StackRevision[],
+): string {
   // Digests are needed only to tell two builds of one tag apart.
   const isSameTag = running.some(
     (image) => image !== requested && withoutDigest(image) === withoutDigest(requested),
   )
   const format = (image: string) =>
-    isSameTag ? image.replace(/(@sha256:\w{12})\w+$/, '$1') : withoutDigest(image)
+    describeBuiltImage(image, revisions) ??
+    (isSameTag ? image.replace(/(@sha256:\w{12})\w+$/, '$1') : withoutDigest(image))
+  if (running.every((image) => image === requested)) return format(requested)
   return `${running.map(format).join(', ')} (requested: ${format(requested)})`
 }
 

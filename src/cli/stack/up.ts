@@ -1,6 +1,6 @@
 // Resolves the Compose project in the current folder, translates it, and plans it. One operation builds and deploys it.
-import { getHeadCommit } from '../../main/core/git/queryGit.ts'
 import { parseBuiltImage } from '../../shared/apps/localImages.ts'
+import { formatCode } from '../../shared/compose/builtImages.ts'
 import { readProjectRecord, type ProjectRecord } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { StackPlan } from '../../shared/model/swarm/stack.ts'
@@ -22,11 +22,8 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
     const { client, connectionId, address, startDeadline } = session
     const target = { connectionId, stack: project.stack }
     const revisions = client.stacks.revisions(target, { signal: startDeadline() })
-    const [[newest], head] = await Promise.all([
-      withStatus(session, () => `Connecting to ${address}`, revisions),
-      getHeadCommit(project.folder, terminal, terminal.interrupt).catch(() => null),
-    ])
-    const commit = head === null ? '' : `: ${head.commit.slice(0, 7)} ${head.subject}`
+    const [newest] = await withStatus(session, () => `Connecting to ${address}`, revisions)
+    const commit = project.source.code ? `: ${formatCode(project.source.code)}` : ''
     if (!options.quiet || canConfirm(session)) terminal.out(`${project.stack} on ${address}${commit}`)
     const stored = newest?.filesUnavailable ? undefined : newest && { ...target, revision: newest.id }
     const previous =

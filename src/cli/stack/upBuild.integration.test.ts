@@ -109,7 +109,7 @@ test('names changed settings in brief, a note only once, and never a build', asy
   expect(output).not.toMatch(/override|shop_web up/)
   write({ 'page.txt': 'one' })
   const reverted = await run(0, 'up')
-  expect(reverted).toContain('~ service web: image current -> another build')
+  expect(reverted).toContain('~ service web: built from source')
   expect(plan + output + reverted).not.toContain('_build')
 })
 

@@ -1,6 +1,12 @@
 // Shows an image reference with a dimmed registry and a seven-character digest. The tooltip has the full reference.
+import { createContext, useContext } from 'react'
+import { describeBuiltImage } from '../../shared/compose/builtImages.ts'
+import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { imageParts } from './format.ts'
 import classes from './ImageName.module.css'
+
+/** On a stack's page, its revisions name the commit of each built image. */
+export const RevisionsContext = createContext<readonly StackRevision[] | undefined>(undefined)
 
 export interface ImageNameProps {
   readonly image: string
@@ -12,7 +18,8 @@ export interface ImageNameProps {
 
 /** If the image reference does not fit, the digest is truncated first, then the registry. */
 export function ImageName({ image, reservedPx = 0, isShort = false }: ImageNameProps) {
-  const parsed = imageParts(image)
+  const build = describeBuiltImage(image, useContext(RevisionsContext) ?? [])
+  const parsed = build === undefined ? imageParts(image) : { registry: '', name: build, tag: '', digest: '' }
   const digest = isShort && parsed.tag !== '' ? '' : parsed.digest
   // The container's ellipsis replaces the digest, and needs space too.
   const ellipsis = digest === '' ? 0 : 2

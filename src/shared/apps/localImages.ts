@@ -24,6 +24,10 @@ export const buildRepositoryOf = (stack: string): string =>
 /** Whether a plan gave the image its name, with or without a registry. */
 export const isBuildTag = (image: string): boolean => /_build:[0-9a-f]{12}$/.test(image)
 
+/** Like `isBuildTag`, but also for a deployed reference, which has a digest. */
+export const isBuiltImage = (image: string): boolean =>
+  isBuildTag(image.replace(/@.*/, '')) || parseBuiltImage(image) !== null
+
 const BUILT_IMAGE_PATTERN = /^([a-z0-9-]+_build)(?::(\w+))?(?:@sha256:(\w+))?$/
 
 /** Parses the reference of an image that was built for a stack. Returns null for any other image. */

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { serviceEdit } from '../model/swarm/serviceEdit.ts'
 import { toSources } from '../access/access.ts'
-import { repositoryCommit } from '../model/apps/app.ts'
+import { buildLine, repositoryCommit } from '../model/apps/app.ts'
 import { service, serviceHealth } from '../model/swarm/service.ts'
 import {
   adaptation,
@@ -276,10 +276,15 @@ export const stacksContract = {
   watchRevisions: stream('latest', onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
   /** Whether the swarm stores revisions. The action `swarm.shareHistory` changes this. */
   historySettings: query(onConnection, z.object({ shared: z.boolean() })),
-  /** A revision's files and original plan. Secret files and variable values are omitted. */
+  /** A revision's files, original plan and log. Secret files and variable values are omitted. */
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),
-    z.object({ revision: stackRevision, source: stackSource, plan: stackPlan.nullable() }),
+    z.object({
+      revision: stackRevision,
+      source: stackSource,
+      plan: stackPlan.nullable(),
+      log: z.array(buildLine).optional(),
+    }),
     {
       needs: ({ revision }) => ({ sources: toSources('revision', revision) }),
       stacks: scopedByField('stack'),

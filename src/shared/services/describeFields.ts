@@ -42,6 +42,8 @@ function describeField({ name, now, after }: PlanField): string {
   }
   if (now === null || after === null) return `${label} ${now === null ? 'added' : 'removed'}`
   if (name !== 'image') return label
+  // A reference has no spaces, so this describes a build.
+  if (after.includes(' ')) return after
   const [oldImage, newImage] = [imageParts(now), imageParts(after)]
   if (oldImage.name !== newImage.name) return `image ${oldImage.name} → ${newImage.name}`
   return oldImage.tag === newImage.tag

@@ -1,4 +1,6 @@
 // Describes what an update changed. The text is stored on disk, so values that may be secret are omitted.
+import { hideBuildField } from '../../../shared/compose/builtImages.ts'
+import { imageLabelPrefix } from '../../../shared/swarm/imageConstraint.ts'
 import type { PlanField } from '../../../shared/model/swarm/stack.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { recordOf } from '../../../shared/util/json.ts'
@@ -23,6 +25,7 @@ export function describeServiceChanges(before: unknown, after: unknown, networks
     diffFields(previous, current, undefined)
       // Omit platform changes, which are a side effect of changing the image.
       .fields.filter(({ name }) => !name.startsWith('platforms.'))
+      .flatMap((field) => hideBuildField(field, 'previous build', 'new build'))
       .map(describeField)
   )
 }
@@ -53,6 +56,8 @@ export function formatImageChange(before: string, after: string): string {
 export function describeNodeChanges(before: SwarmNode, after: SwarmNode): string[] {
   const names = new Set([...Object.keys(before.labels), ...Object.keys(after.labels)])
   const labels = [...names].flatMap((name) => {
+    // These labels only track which nodes have a built image.
+    if (name.startsWith(imageLabelPrefix)) return []
     const [previous, current] = [before.labels[name], after.labels[name]]
     if (previous === current) return []
     if (current === undefined) return `label ${name} removed`

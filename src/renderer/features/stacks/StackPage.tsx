@@ -3,6 +3,7 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useCallback, useMemo } from 'react'
 import { Link, useParams } from 'react-router'
+import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
 import { isRollout } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -15,6 +16,7 @@ import { DetailHeader } from '../../ui/page/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/page/DetailPage.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
+import { RevisionsContext } from '../../ui/ImageName.tsx'
 import { Pill } from '../../ui/status/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/status/ReplicaBar.tsx'
@@ -31,6 +33,7 @@ import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
 import { DriftNotice } from './DriftNotice.tsx'
 import { GitAutoDeployControls, useGitOrigin } from './GitAutoDeployControls.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
+import { ProjectCards } from './ProjectCards.tsx'
 import { TemplateUpdateNotice } from './TemplateUpdateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
 import { StackHistory } from './history/StackHistory.tsx'
@@ -43,6 +46,7 @@ import { useSites } from '../siteChecks/useSites.ts'
 import { HeaderActions } from '../../ui/page/ObjectActions.tsx'
 import { serviceMenu } from '../services/serviceMenu.tsx'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
+import { useDeployedSource } from './useDeployedSource.ts'
 import { useFollowRevisions } from './useFollowRevisions.ts'
 import { useStackActions } from './useStackActions.ts'
 
@@ -60,6 +64,8 @@ export function StackPage() {
     [services, networks, name],
   )
   const currentTab = tabs.find((each) => each === tab) ?? 'services'
+  const source = useDeployedSource(connection.id, name)
+  const hasCards = currentTab === 'services' && source !== undefined && readProjectRecord(source) !== null
   const logs = useMemo(() => ({ kind: 'stack', id: name }) as const, [name])
   if (stack === undefined && currentTab !== 'history') {
     return (
@@ -97,7 +103,10 @@ export function StackPage() {
             {stack !== undefined && (
               <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />
             )}
-            {stack !== undefined && <StackFacts stack={stack} connectionId={connection.id} />}
+            {stack !== undefined && hasCards && <ProjectCards stack={stack} connectionId={connection.id} />}
+            {stack !== undefined && (
+              <StackFacts stack={stack} connectionId={connection.id} hidesAddresses={hasCards} />
+            )}
             {stack !== undefined && (
               <StackMountFailures connectionId={connection.id} stack={name} services={stack.services} />
             )}
@@ -191,7 +200,11 @@ function DeployInProgressNotice({
   )
 }
 
-export function StackFacts({ stack, connectionId }: StackSectionProps) {
+export function StackFacts({
+  stack,
+  connectionId,
+  hidesAddresses,
+}: StackSectionProps & { hidesAddresses?: boolean }) {
   const gitOrigin = useGitOrigin(connectionId, stack.name)
   const sites = useSites(stack.services)
   return (
@@ -213,8 +226,8 @@ export function StackFacts({ stack, connectionId }: StackSectionProps) {
               </Link>
             ),
         },
-        ...siteFacts(sites),
-        ...(stack.services.every(({ ports }) => ports.length === 0)
+        ...siteFacts(hidesAddresses ? [] : sites),
+        ...(hidesAddresses || stack.services.every(({ ports }) => ports.length === 0)
           ? []
           : [
               {
@@ -247,20 +260,23 @@ export function StackServices({ stack, connectionId }: StackSectionProps) {
   const sortMetrics = useThrottledMetrics()
   const columns = useMemo(() => serviceColumns(connectionId, false, sortMetrics), [connectionId, sortMetrics])
   const reason = useCallback((service: Service) => serviceReason(connectionId, service), [connectionId])
+  const revisions = useQuery(revisionsQuery(useClient(), connectionId, stack.name)).data
   return (
-    <DataTable
-      label={`Services of ${stack.name}`}
-      rows={stack.services}
-      columns={columns}
-      rowId={idOf}
-      rowName={nameOf}
+    <RevisionsContext value={revisions}>
+      <DataTable
+        label={`Services of ${stack.name}`}
+        rows={stack.services}
+        columns={columns}
+        rowId={idOf}
+        rowName={nameOf}
 
-      reason={reason}
+        reason={reason}
 
-      href={(service) => address.service(connectionId, service.name)}
-      menu={serviceMenu}
-      bulk={bulkActions}
-      empty={<EmptyState title="No services">Only the stack’s networks remain.</EmptyState>}
-    />
+        href={(service) => address.service(connectionId, service.name)}
+        menu={serviceMenu}
+        bulk={bulkActions}
+        empty={<EmptyState title="No services">Only the stack’s networks remain.</EmptyState>}
+      />
+    </RevisionsContext>
   )
 }

@@ -67,6 +67,14 @@ export function lastReadFromGit(
   )
 }
 
+/** The commit that a stack's files and builds came from. */
+export const stackCode = z.object({
+  commit: z.hex().max(64),
+  subject: z.string().max(200),
+  /** True if the checkout had uncommitted changes. */
+  isDirty: z.boolean().optional(),
+})
+
 /** What a bind mount's source contains. The lists have the shallowest files, with paths as in `stackFile`. */
 const mountListing = z.object({
   /** Without Git, all files count as tracked. */
@@ -114,6 +122,8 @@ export const stackSource = z.object({
   listings: z.record(z.string(), mountListing).optional(),
   /** The repository and commit that the files came from. */
   git: gitOrigin.optional(),
+  /** Set for files from a repository, or from a folder that is a Git checkout. Edits and rollbacks keep it. */
+  code: stackCode.optional(),
   /**
    * The secret versions that a script's files asked for, before rotated versions replaced them. The author's next
    * deploy compares its files with these names.
@@ -301,6 +311,8 @@ export const planItem = z.object({
   restarts: z.boolean(),
   /** The service keeps its image reference, which has no digest, but starts a new build of it. */
   isRebuilt: z.boolean().optional(),
+  /** The service changes only if its pending build results in another image. Set by `withoutBuildFields`. */
+  mayStay: z.boolean().optional(),
   /** The number of tasks that will start or restart. */
   tasks: z.number().int(),
   fields: z.array(planField),
@@ -405,6 +417,7 @@ export const stackPlan = z.object({
   builds: z
     .array(z.object({ services: z.array(z.string()), image: z.string(), node: z.string() }))
     .optional(),
+  code: stackCode.optional(),
   findings: z.array(planFinding),
   /** Only plans from the window choose storage nodes. */
   storage: z.array(storageNode).optional(),
@@ -415,7 +428,7 @@ export const stackPlan = z.object({
   resolveImage,
   /** The equivalent Docker commands. */
   commands: z.array(z.string()),
-  /** The number of the currently deployed revision, as far as Swarmdeck knows. */
+  /** The number of the live revision. If there is none, the newest revision that a service has. */
   revision: z.number().int().nullable(),
   asOf: z.iso.datetime(),
 })
@@ -433,10 +446,24 @@ export const stackRevision = z.object({
   author: z.string().optional(),
   /** The commit of the files, or of the pipeline that deployed them. */
   commit: z.string().optional(),
+  ...stackCode.pick({ subject: true, isDirty: true }).partial().shape,
+  /** True if this installation has the log of the deploy. */
+  hasLog: z.boolean().optional(),
   /** True if only the author has the files, because the record in the swarm is too large or unreadable. */
   filesUnavailable: z.boolean().optional(),
-  /** Marks the release before the newest, which is the default target of a rollback. Set only by `stacks.revisions`. */
+  /**
+   * Marks the release before the newest, which is the default target of a rollback. This field and the next four are
+   * set only in a list of revisions.
+   */
   isPrevious: z.boolean().optional(),
+  /** Whether all of the revision's services run it, or only some. Jobs and migrations do not count. */
+  live: z.enum(['all', 'partly']).optional(),
+  /** The number of the revision that this rollback returned to. */
+  rollbackTo: z.number().int().optional(),
+  /** The images that Swarmdeck built for the revision. */
+  builds: z.array(z.string()).optional(),
+  /** True if one of `builds` was removed from the nodes, so that a rollback cannot use it. */
+  isBuildRemoved: z.boolean().optional(),
   via: z.enum(['desktop', 'browser', 'rest']),
   outcome: z.enum(['running', 'converged', 'rolledBack', 'failed', 'stopped', 'detached']),
   detail: z.string(),

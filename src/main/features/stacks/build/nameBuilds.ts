@@ -14,6 +14,7 @@ import { keyOf, mapIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { imageName } from '../../images/index.ts'
+import { withLaterChanges } from '../files/readCheckout.ts'
 import { withContexts, type ContextOrigin } from './buildContexts.ts'
 import { hashBuilds, type BuildDigest } from './hashBuilds.ts'
 import { keepInput } from './plannedInputs.ts'
@@ -76,7 +77,11 @@ export async function nameBuilds(
   }
   for (const { image, services } of builds.values())
     for (const { service, node } of unbuilt) if (services.includes(service)) node.value = image
-  return { source: images.toSource(), builds: [...builds.values()] }
+  const named = images.toSource()
+  return {
+    source: record.origin === 'folder' ? await withLaterChanges(named, signal) : named,
+    builds: [...builds.values()],
+  }
 }
 
 async function readDigests(

@@ -1,12 +1,14 @@
 // Runs a deploy or removal while it holds the stack's lock. If another one holds the lock, the operation waits first.
 import type { Action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import type { BuildLine } from '../../../../shared/model/apps/app.ts'
 import { asNotStarted } from '../../../../shared/state/deployTurn.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { createDeployLog } from '../revisions/deployLog.ts'
 import type { StackLock } from '../sharedHistory/sharedHistory.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { describeAuthor } from './recordDeploy.ts'
@@ -20,6 +22,7 @@ export type AcceptedDeploy = AcceptedAction & {
   readonly kind: 'started'
   readonly follow: { readonly kind: 'steps' }
   readonly isStuck?: (state: ClusterState) => boolean
+  readonly saveLog?: (lines: readonly BuildLine[]) => void
 }
 
 /** Steps that must run before the deploy can start, such as builds. They run without the lock. */
@@ -87,6 +90,7 @@ export async function deployInTurn(
   // While all listed steps are done, `deploy --detach` would assume that Docker has every change.
   const title = `${action.kind === 'stack.remove' ? 'Remove' : 'Deploy'} ${stack}`
   const upcoming = { title, state: 'waiting', detail: '' } as const
+  const log = createDeployLog()
 
   async function* run(steps: StepTools, stop: AbortSignal): AsyncGenerator<StepStatus> {
     let waited: StepStatus['steps'] = []
@@ -97,6 +101,7 @@ export async function deployInTurn(
         for await (const status of runSteps(pending, summary, steps, stop)) {
           waited = [...earlier, ...status.steps]
           if (status.state === 'converged') break
+          log.add(status.log)
           yield { ...status, steps: [...waited, upcoming], undo: getDeploy()?.undo ?? null }
           if (status.state !== 'running') return
         }
@@ -104,8 +109,10 @@ export async function deployInTurn(
         throw error instanceof AppError ? asNotStarted(error) : error
       }
     }
-    for await (const status of followDeploy(phase, lock, steps, stop))
+    for await (const status of followDeploy(phase, lock, steps, stop)) {
+      log.add(status.log)
       yield { ...status, steps: [...waited, ...status.steps] }
+    }
   }
 
   return {
@@ -116,6 +123,7 @@ export async function deployInTurn(
     onEnd: (state, detail) => {
       try {
         getDeploy()?.onEnd?.(state, detail)
+        getDeploy()?.saveLog?.(log.read())
       } finally {
         void lock.release()
       }

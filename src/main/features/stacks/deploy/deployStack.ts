@@ -149,7 +149,7 @@ export async function startDeploy(
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
   const marked = { ...pendingPlan, objects: markGenerated(pendingPlan) }
-  const { undo, withFingerprints, onEnd, isStuck, version, ...callbacks } = await recordDeploy(
+  const { undo, withFingerprints, onEnd, isStuck, version, saveLog, ...callbacks } = await recordDeploy(
     marked,
     tools,
     live,
@@ -182,6 +182,7 @@ export async function startDeploy(
     onEnd,
     isStuck,
     version,
+    saveLog,
   }
 }
 

@@ -1,5 +1,6 @@
 // Records a deploy as a revision, and saves its outcome when it finishes.
 import type { Action } from '../../../../shared/actions/index.ts'
+import type { BuildLine } from '../../../../shared/model/apps/app.ts'
 import type { OperationState } from '../../../../shared/state/operation.ts'
 import {
   lastReadFromGit,
@@ -12,7 +13,7 @@ import type { PendingPlan, DesiredObject } from '../plan/pendingPlans.ts'
 import { stableStringify, textOf } from '../../../../shared/util/json.ts'
 import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StoredRevision, NewRevision, Outcome } from '../revisions/revisionTable.ts'
-import { describeChanges } from '../revisions/describeChanges.ts'
+import { describeDeploy } from '../revisions/describeChanges.ts'
 import { withoutSecrets } from '../revisions/stripSecretsFromFiles.ts'
 import { createFingerprint } from '../revisions/secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from '../stackTools.ts'
@@ -35,6 +36,7 @@ export interface DeployRecorder {
   readonly onEnd: Required<AcceptedAction>['onEnd']
   readonly version: Required<AcceptedAction>['version']
   readonly isStuck: (state: ClusterState) => boolean
+  readonly saveLog: (lines: readonly BuildLine[]) => void
   /**
    * Call this for each secret or config that Docker accepts. It records a fingerprint of a secret's value, so
    * that later plans can detect a change.
@@ -116,13 +118,16 @@ export async function recordDeploy(
       undo: null,
       withFingerprints: saveFingerprintsTo(newest.revision.id),
       onEnd: () => {},
+      saveLog: () => {},
       isStuck: () => false,
       version: versionOf(newest.revision),
       onObject,
       onCredentialsChange,
     }
   }
-  const revision = await addRevision(stacks, swarmId, { stack, document }, caller, source.env)
+  // A pipeline's commit is not the code that its rollback deploys.
+  const { commit } = pending.rollbackTarget ?? caller
+  const revision = await addRevision(stacks, swarmId, { stack, document }, { ...caller, commit }, source.env)
   const isNew =
     !live.services.some((each) => each.stack === stack) && !live.networks.some((each) => each.stack === stack)
   return {
@@ -130,6 +135,7 @@ export async function recordDeploy(
     version: versionOf(revision),
     withFingerprints: saveFingerprintsTo(revision.id),
     onEnd: (end, detail) => settleRevision(stacks, plan.connectionId, revision, end, detail),
+    saveLog: (lines) => stacks.revisions.saveLog(revision.id, lines),
     isStuck: (current) => isDeployStuck({ revision, document }, current, Date.now()),
     onObject,
     onCredentialsChange,
@@ -160,7 +166,8 @@ export function toRevisionDocument(pending: PendingPlan): NewRevision['document'
     created: count('create'),
     updated: count('update', 'replace'),
     removed: count('remove'),
-    summary: describeChanges(plan.stack, plan.items),
+    summary: describeDeploy(pending),
+    restores: pending.rollbackTarget?.id,
   }
 }
 

@@ -73,6 +73,7 @@ export async function fetchNewestFiles(
     compose: keepsFileList ? ours.compose : fetched.compose,
     kept: (deployed.kept ?? []).filter((each) => !paths.has(each)),
     git: fetched.git,
+    code: fetched.code,
     listings: fetched.listings,
   }
   const withSecrets = await mergeSecretFiles(base, ours, merged, options)

@@ -10,6 +10,7 @@ import { withClone } from '../../../core/git/cloneRepository.ts'
 import { getHeadCommit, listRefs } from '../../../core/git/queryGit.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { resolveLinks } from '../../../core/git/gitIndex.ts'
+import { toCode } from './readCheckout.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
 export type GitSource = StackSource & { readonly git: GitOrigin }
@@ -48,7 +49,7 @@ export function readRepository(
       composeDigest: digestComposeFiles(files),
     }
     const paths = resolved.flatMap((each) => (each === null ? [] : relativePosixPath(root, each)))
-    return { source: { ...files, git: origin }, commit, paths }
+    return { source: { ...files, git: origin, code: toCode(commit) }, commit, paths }
   })
 }
 

@@ -10,6 +10,7 @@ import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { expandPath, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX } from '../../../core/git/gitIndex.ts'
+import { readCheckout } from './readCheckout.ts'
 import { readReferencedFiles, yamlExtension } from './readReferencedFiles.ts'
 import { invalidPathError, MAX_FILES, StackFileReader } from './stackFileReader.ts'
 
@@ -61,7 +62,7 @@ export async function readStackFolder(
     : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
   const source = await readSource(reader, compose, {})
   // Do not record a temporary Git clone as the files' origin. `root` is set only for such clones.
-  return root === undefined ? { ...source, origin: { folder, home: homedir() } } : source
+  return root === undefined ? withOrigin(source, folder, signal) : source
 }
 
 /**
@@ -86,7 +87,12 @@ export async function readComposeFiles(
   const other = compose.find((each) => !yamlExtension.test(each))
   if (other !== undefined) throw notComposeError(other)
   const reader = new StackFileReader(folder, root ?? folder, NO_GIT_INDEX, signal)
-  return { ...(await readSource(reader, [...compose], env)), origin: { folder, home: homedir() } }
+  return withOrigin(await readSource(reader, [...compose], env), folder, signal)
+}
+
+async function withOrigin(source: StackSource, folder: string, signal: AbortSignal): Promise<StackSource> {
+  const code = await readCheckout(folder, signal)
+  return { ...source, origin: { folder, home: homedir() }, ...(code && { code }) }
 }
 
 async function readSource(reader: StackFileReader, compose: string[], env: StackSource['env']) {

@@ -8,6 +8,7 @@ import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { portsConflict, publishedPorts } from '../../services/index.ts'
 import type { ImageBuild } from '../build/nameBuilds.ts'
+import { findLiveMarks } from '../revisions/liveMarks.ts'
 import { secretFilesOf } from '../revisions/stripSecretsFromFiles.ts'
 import { checkChanges } from './checkChanges.ts'
 import { compareStack } from './compareStack.ts'
@@ -49,6 +50,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
   const portConflictServices = removed.filter((each) =>
     publishedPorts(each.name, each.spec).some((used) => ports.some((port) => portsConflict(used, port))),
   )
+  const live = [...findLiveMarks(deps.history, deps.state, deps.live).keys()].at(-1)
   return {
     plan: {
       id: randomUUID(),
@@ -80,7 +82,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
       prune,
       resolveImage: options.resolveImage,
       commands: [commandOf({ ...options, resolveImage })],
-      revision: observed.liveRevisions.newest?.revision.number ?? null,
+      revision: (live ?? observed.liveRevisions.newest)?.revision.number ?? null,
       asOf: new Date().toISOString(),
     },
     swarmId: deps.state.info?.swarmId ?? '',

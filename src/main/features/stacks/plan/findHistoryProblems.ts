@@ -1,4 +1,5 @@
 // Compares the files of a deploy with the stack's earlier revisions.
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getSavedVariables } from '../revisions/inheritedVariables.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
@@ -63,7 +64,15 @@ function findOutdatedFiles(
     return [{ severity: 'warning', code: 'plan.rolledBack', message, hint: detail, item: null, place: null }]
   }
   const matchingRevision = older.find(({ document }) => key(document.source) === key(source))
-  if (matchingRevision === undefined) return []
+  const findFirst = (files: StackSource) =>
+    history.findLastIndex((each) => key(each.document.source) === key(files))
+  // After a rollback, the newest revision has the older files.
+  if (matchingRevision === undefined || findFirst(source) < findFirst(newest.document.source)) return []
+  // A new commit can restore earlier files, and a project's folder undoes an edit, of which the plan warns anyway.
+  const { commit } = source.code ?? {}
+  const isNewCommit = !history.some(({ revision }) => revision.commit === commit)
+  const isCurrentFolder = commit === newest.revision.commit && readProjectRecord(source)?.origin === 'folder'
+  if (commit !== undefined && (isNewCommit || isCurrentFolder)) return []
   return [
     {
       severity: 'warning',

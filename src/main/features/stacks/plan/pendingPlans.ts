@@ -86,6 +86,7 @@ export interface PendingPlan {
   readonly unsetVariables?: readonly string[]
   /** The stack's newest revision at planning time. */
   readonly newestRevision?: StackRevision | undefined
+  readonly rollbackTarget?: StackRevision | undefined
   /** Repeats the request that created this plan. `isBuilt` means that its `rebuild` has been done. */
   readonly planAgain?: (signal: AbortSignal, isBuilt?: boolean) => Promise<PendingPlan>
   /** See `unreviewed` in the contract of `stacks.plan`. */

@@ -89,7 +89,8 @@ export async function planSource(
   const plan = toReviewablePlan(planning, planned, { file, source: versioned.source, check: unpinned.check })
   const result: PendingPlan = {
     ...planned,
-    plan: { ...plan, ...(pinned && { storage: pinned.storage }) },
+    rollbackTarget: request.rollbackTarget?.revision,
+    plan: { ...plan, ...(source.code && { code: source.code }), ...(pinned && { storage: pinned.storage }) },
     newestRevision: planning.newest,
     renamedObjects: versioned.renamed,
     ...(fileFingerprints && { fileFingerprints }),

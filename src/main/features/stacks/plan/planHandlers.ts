@@ -1,4 +1,5 @@
 // Handlers for stack plans and revision history.
+import { isBuiltImage } from '../../../../shared/apps/localImages.ts'
 import type { Handlers } from '../../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { mayCreateHostFolders } from '../../../core/actions/newHostFolder.ts'
@@ -29,7 +30,8 @@ import {
 import { describeAuthor } from '../deploy/recordDeploy.ts'
 import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from '../revisions/viewerSource.ts'
 import type { StackTools } from '../stackTools.ts'
-import { findPreviousRelease } from '../revisions/previousRelease.ts'
+import { describeRevisions } from '../revisions/describeRevisions.ts'
+import { withImages } from '../revisions/revisionImages.ts'
 import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import { isNewer, upgradeTemplate } from '../templates/upgradeTemplate.ts'
 import type { TemplateLibrary } from '../templates/templateLibrary.ts'
@@ -70,7 +72,7 @@ export type StackPlanHandlers = Pick<
   | 'revision'
 >
 
-/** Notices a deployer that has died. A poll sends no request unless a deploy is running. */
+/** Notices a deployer that has died, and changes by other tools. After a successful deploy, a poll sends no request. */
 const WATCH_POLL_MS = 10_000
 
 export function stackPlanHandlers({
@@ -95,6 +97,15 @@ export function stackPlanHandlers({
   }
   const readHistory = async (...args: Parameters<typeof readAllRevisions>) =>
     (await readAllRevisions(...args)).filter(({ revision }) => !revision.filesUnavailable)
+  const listRevisions = async (...args: Parameters<typeof readAllRevisions>) => {
+    const [connectionId, stack, signal] = args
+    const history = await readAllRevisions(...args)
+    const specs =
+      (history[0]?.revision.outcome ?? 'converged') === 'converged'
+        ? undefined
+        : await readLiveSwarm(await clusters.engine(connectionId, signal), signal, { stack, configs: [] })
+    return describeRevisions(history, clusters.get(connectionId).feed.state, specs)
+  }
   const planRepeatably = async (
     planAgain: Required<PendingPlan>['planAgain'],
     signal: AbortSignal,
@@ -175,10 +186,13 @@ export function stackPlanHandlers({
       const sides = [left, right].map((id) => {
         const stored = getRevision(stacks, id, stack)
         const source = getRevisionSource(stored, stacks)
+        const requests = source && loadStackRequests(source, stack)
+        // A rebuild keeps the tag in the files.
+        const builds = Object.entries(stored.document.images).filter(([, image]) => isBuiltImage(image))
         return {
           number: stored.revision.number,
           source,
-          requests: source === null ? null : loadStackRequests(source, stack),
+          requests: requests && withImages(requests, new Map(builds)),
         }
       })
       const [a, b] = sides
@@ -280,13 +294,7 @@ export function stackPlanHandlers({
         .filter(({ stack }) => !live.has(stack))
         .toSorted((a, b) => b.at.localeCompare(a.at))
     },
-    revisions: async ({ connectionId, stack }, { signal }) => {
-      const history = await readAllRevisions(connectionId, stack, signal)
-      const previous = findPreviousRelease(history)
-      return history.map((each) =>
-        each === previous ? { ...each.revision, isPrevious: true } : each.revision,
-      )
-    },
+    revisions: ({ connectionId, stack }, { signal }) => listRevisions(connectionId, stack, signal),
     async *watchRevisions({ connectionId, stack }, { signal }) {
       const changed = new WakeableTimer()
       const stopListening = sharedHistory.onChange((id, name) => {
@@ -295,10 +303,9 @@ export function stackPlanHandlers({
       let sent: StackRevision[] | undefined
       try {
         while (!signal.aborted) {
-          const all = await readAllRevisions(connectionId, stack, signal, true).catch((error: unknown) => {
+          const revisions = await listRevisions(connectionId, stack, signal, true).catch((error: unknown) => {
             if (sent === undefined) throw error
           })
-          const revisions = all?.map(({ revision }) => revision)
           if (revisions !== undefined && !isDeepStrictEqual(revisions, sent)) yield (sent = revisions)
           await changed.wait(WATCH_POLL_MS, signal)
         }
@@ -310,7 +317,7 @@ export function stackPlanHandlers({
       const { revision, document } = getRevision(stacks, id, stack)
       const files = getVisibleFiles({ revision, document }, stacks, caller)
       const source = { ...document.source, files, kept: document.secretFiles, variablesOf: revision.id }
-      return { revision, source, plan: document.plan }
+      return { revision, source, plan: document.plan, log: stacks.revisions.readLog(id) }
     },
   }
 }

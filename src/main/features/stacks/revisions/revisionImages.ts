@@ -9,7 +9,7 @@ import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 const imagePath = ['TaskTemplate', 'ContainerSpec', 'Image'] as const
-const fingerprintOf = (image: string): string | undefined =>
+export const fingerprintOf = (image: string): string | undefined =>
   digestsOf(serviceFields(withPath({}, imagePath, image)))['image']
 
 /**

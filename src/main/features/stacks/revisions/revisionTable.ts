@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
+import { buildLine, type BuildLine } from '../../../../shared/model/apps/app.ts'
 import {
   stackPlan,
   stackRevision,
@@ -28,6 +29,8 @@ export const revisionDocument = z.object({
    * releases did not record it.
    */
   replaces: z.string().nullable().optional(),
+  /** The ID of the revision that a rollback returned to. */
+  restores: z.string().optional(),
   /** When the deploy was requested, on the manager's clock. Edits and older releases do not record it. */
   requestedAtMs: z.number().optional(),
   plan: stackPlan.nullable(),
@@ -47,6 +50,8 @@ const storedDocument = revisionDocument.extend({
   ...stackRevision.pick({ author: true, commit: true, filesUnavailable: true }).shape,
   isImported: z.boolean().optional(),
   isShared: z.boolean().optional(),
+  /** Outside of `revisionDocument`, so that it is never shared, exported or copied by an edit. */
+  log: z.unknown().optional(),
 })
 export interface StoredRevision {
   readonly revision: StackRevision
@@ -86,6 +91,8 @@ export interface RevisionTable {
    */
   merge(swarmId: string, stack: string, shared: readonly StoredRevision[]): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void
+  saveLog(id: string, lines: readonly BuildLine[]): void
+  readLog(id: string): BuildLine[] | undefined
   /** Deletes all revisions of a swarm, and returns their IDs. */
   clear(swarmId: string): string[]
 }
@@ -123,7 +130,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
   const currentProcess = createInstanceId()
   const parseRow = (input: unknown): StoredRevision => {
     const { document: text, ...rest } = row.parse(input)
-    const { program, author, commit, filesUnavailable, isImported, isShared, ...stored } =
+    const { program, author, commit, filesUnavailable, isImported, isShared, log, ...stored } =
       storedDocument.parse(JSON.parse(text))
     const { created, updated, removed, source } = stored
     const isInterrupted =
@@ -139,7 +146,10 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       summary: stored.summary ?? describeChanges(rest.stack, stored.plan?.items ?? []),
       git: source.git,
       author: author ?? rest.who,
-      commit: source.git?.commit ?? commit,
+      commit,
+      ...source.code,
+      ...(source.git && { commit: source.git.commit }),
+      ...(log !== undefined && { hasLog: true }),
       filesUnavailable,
     }
     return { revision: stackRevision.parse(revision), document: stored, isImported, isShared }
@@ -247,6 +257,20 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
           .all(swarmId)
           .map(({ id }) => String(id)),
       ),
+    saveLog: (id, lines) =>
+      withStoreErrors('save the log', () => {
+        // As one string, the log costs little when a revision is parsed.
+        database
+          .prepare("UPDATE stack_revisions SET document = json_set(document, '$.log', ?) WHERE id = ?")
+          .run(JSON.stringify(lines), id)
+      }),
+    readLog: (id) =>
+      withStoreErrors('read the log', () => {
+        const text = database
+          .prepare("SELECT document ->> '$.log' AS log FROM stack_revisions WHERE id = ?")
+          .get(id)?.['log']
+        return typeof text === 'string' ? z.array(buildLine).parse(JSON.parse(text)) : undefined
+      }),
     settle: (id, outcome, detail) =>
       withStoreErrors('save the revision', () => {
         database

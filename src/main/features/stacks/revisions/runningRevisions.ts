@@ -34,8 +34,7 @@ export function findLiveRevisions(
   stack: string,
   autoscaled: AutoscaledServices = new Set(),
 ): LiveRevisions {
-  const lastSuccessIndex = history.findIndex(({ revision }) => revision.outcome === 'converged')
-  const candidates = lastSuccessIndex === -1 ? history : history.slice(0, lastSuccessIndex + 1)
+  const candidates = listSinceLastSuccess(history)
   const names = networkNames(live.networks)
   const services = new Map<string, ServiceRevision>()
   for (const service of live.services) {
@@ -65,6 +64,10 @@ export function findLiveRevisions(
     lastComplete: inUse.size === 0 ? null : (candidates.find(isComplete) ?? null),
   }
 }
+
+/** A successful deploy replaces all earlier revisions. */
+export const listSinceLastSuccess = (history: readonly StoredRevision[]): StoredRevision[] =>
+  history.slice(0, history.findIndex(({ revision }) => revision.outcome === 'converged') + 1 || undefined)
 
 export const getDeployedDigests = ({ services }: LiveRevisions): FieldDigests =>
   Object.fromEntries(

@@ -2,6 +2,7 @@
 import { Button, SegmentedControl, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { lazy, Suspense, useState } from 'react'
+import { describeBuild, withoutBuildFields } from '../../../../shared/compose/builtImages.ts'
 import type { PlanItem, StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
@@ -38,7 +39,10 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
   const [mode, setMode] = useState('services')
   const left = useQuery(revisionQuery(client, connectionId, stack, pair.left))
   const right = useQuery(revisionQuery(client, connectionId, stack, pair.right))
-  const data = revisions.map(({ id, number }) => ({ value: id, label: `Revision ${number}` }))
+  const data = revisions.map(({ id, number, commit }) => ({
+    value: id,
+    label: `Revision ${number}${commit ? ` · ${commit.slice(0, 7)}` : ''}`,
+  }))
   const error = left.error ?? right.error
   return (
     <section className={classes.compare} aria-label="Comparison">
@@ -199,7 +203,11 @@ function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDi
         be compared.
       </p>
     )
-  const ordered = kindHeadings.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
+  const items = withoutBuildFields({ stack, items: data.items, code: right }, describeBuild(left)).map(
+    (item): PlanItem =>
+      item.verb === 'update' && item.fields.length === 0 ? { ...item, verb: 'leave' } : item,
+  )
+  const ordered = kindHeadings.flatMap(([kind]) => items.filter((item) => item.kind === kind))
   const changedItems = ordered.filter((item) => item.verb !== 'leave')
   const unchangedItems = ordered.filter((item) => item.verb === 'leave')
   const headings = [`Revision ${left.number}`, `Revision ${right.number}`] as const

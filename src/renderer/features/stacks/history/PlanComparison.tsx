@@ -1,5 +1,6 @@
 // Compares the changes that two deploys made. The table has a column for each deploy and a row for each
 // resource that either deploy changed.
+import { withoutBuildFields } from '../../../../shared/compose/builtImages.ts'
 import type { PlanItem, StackPlan, StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../../ui/table/SimpleTable.tsx'
@@ -50,7 +51,10 @@ export function PlanComparison({ stack, left, right }: PlanComparisonProps) {
           ...sides.map(({ revision, plan }): SimpleColumn<PlanItem> => ({
             label: <Outcome revision={revision} />,
             render: (item) => (
-              <ItemChange plan={plan} item={plan?.items.find((each) => itemKey(each) === itemKey(item))} />
+              <ItemChange
+                plan={plan}
+                item={(plan ? withoutBuildFields(plan) : []).find((each) => itemKey(each) === itemKey(item))}
+              />
             ),
           })),
         ]}

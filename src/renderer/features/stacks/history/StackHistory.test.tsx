@@ -74,11 +74,23 @@ it('names the author and commit, and neither compares nor restores unavailable f
     revision({ id: 'r2', number: 2, author: 'bob@laptop', filesUnavailable: true }),
     revision({ id: 'r1', number: 1 }),
   ])
-  expect(await screen.findByRole('table')).toHaveTextContent('GitHub Actions API or CLI · commit abcdef0')
+  expect(await screen.findByRole('table')).toHaveTextContent(/abcdef0.*GitHub Actions API or CLI/)
   for (const name of ['Compare revision 2', 'Roll back to 2…'])
     expect(screen.getByRole('button', { name })).toHaveAccessibleDescription(/^Only bob@laptop has the files/)
   await userEvent.click(screen.getByRole('button', { name: 'Compare revision 3' }))
   expect(view.inputsOf('stacks.revision')).toMatchObject([{ revision: 'r1' }, { revision: 'r3' }])
+})
+
+it('marks the live revision, and disables a rollback whose images are gone', async () => {
+  renderHistory([
+    revision({ live: 'all', rollbackTo: 1, commit: '247865f0', subject: 'Gift cards', isDirty: true }),
+    revision({ id: 'r2', number: 2, outcome: 'failed', live: 'partly' }),
+    revision({ id: 'r1', number: 1, isBuildRemoved: true }),
+  ])
+  const [, live, failed] = await screen.findAllByRole('row')
+  expect(live).toHaveTextContent('3LiveRolled back to 1 · 247865f Gift cards (with uncommitted changes)')
+  expect(failed).toHaveTextContent('2FailedPartly live')
+  expect(screen.getByRole('button', { name: 'Roll back to 1…' })).toHaveAccessibleDescription(/removed/)
 })
 
 it('shows an empty state for a stack that was deployed outside Swarmdeck', async () => {

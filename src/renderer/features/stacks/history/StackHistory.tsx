@@ -2,7 +2,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Button } from '@mantine/core'
-import { Link } from 'react-router'
+import { Link, useSearchParams } from 'react-router'
+import { formatCode } from '../../../../shared/compose/builtImages.ts'
 import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -16,7 +17,14 @@ import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../../stackDrafts/initialStackSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
-import { formatRevisionCounts, revisionStatus, viaLabels } from './revisionLabels.ts'
+import { RevisionLog } from './RevisionLog.tsx'
+import {
+  describeRollback,
+  formatRevisionCounts,
+  liveStatus,
+  revisionStatus,
+  viaLabels,
+} from './revisionLabels.ts'
 import classes from './History.module.css'
 
 export interface StackHistoryProps {
@@ -56,6 +64,8 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
 }
 
 const CURRENT_REASON = 'This is the current revision. To revert manual changes, redeploy the stack'
+const REMOVED_REASON =
+  'Its images were removed from the nodes. To build them again, deploy that version of the project'
 
 interface RevisionsProps extends StackHistoryProps {
   readonly revisions: readonly StackRevision[]
@@ -65,6 +75,12 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
   const newest = revisions[0]
   const comparable = revisions.filter(({ filesUnavailable }) => !filesUnavailable)
   const [pair, setPair] = useState<{ readonly left: string; readonly right: string } | null>(null)
+  const [search, setSearch] = useSearchParams()
+  const logged = pair === null ? revisions.find(({ id }) => id === search.get('log')) : undefined
+  const showLog = (log?: string) => {
+    setPair(null)
+    setSearch(log ? { log } : {}, { replace: true })
+  }
   return (
     <div className={classes.history}>
       <div className={`${classes.scroll} ${classes.revisions}`}>
@@ -72,14 +88,21 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
           label={`Revisions of ${stack}`}
           rows={revisions}
           rowId={(revision) => revision.id}
-          rowProps={({ id }) => ({ 'aria-current': pair?.right === id || undefined })}
+          rowProps={({ id }) => ({ 'aria-current': (pair?.right ?? logged?.id) === id || undefined })}
           columns={[
             { label: 'Revision', isRowHeader: true, width: 80, render: (revision) => revision.number },
             {
               label: 'Outcome',
               render: (revision) => {
-                const { status, word } = revisionStatus(revision)
-                return <StatusLabel status={status}>{word}</StatusLabel>
+                const isPlain = revision.live === 'all' && revision.outcome === 'converged'
+                return [!isPlain && revisionStatus(revision), revision.live && liveStatus(revision)].map(
+                  (each) =>
+                    each && (
+                      <div key={each.word}>
+                        <StatusLabel status={each.status}>{each.word}</StatusLabel>
+                      </div>
+                    ),
+                )
               },
             },
             {
@@ -87,6 +110,9 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
               className: classes.changes,
               render: (revision) => (
                 <>
+                  <div className={classes.code} title={revision.commit}>
+                    {[describeRollback(revision), formatCode(revision)].filter(Boolean).join(' · ')}
+                  </div>
                   {revision.summary ?? formatRevisionCounts(revision)}
                   {revision.detail !== '' && <div className={typography.note}> {revision.detail}</div>}
                 </>
@@ -97,15 +123,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
               render: (revision) => (
                 <>
                   {revision.author ?? revision.who}{' '}
-                  <span className={typography.note}>
-                    {viaLabels[revision.via]}
-                    {revision.commit !== undefined && (
-                      <>
-                        {' '}
-                        · commit <code title={revision.commit}>{revision.commit.slice(0, 7)}</code>
-                      </>
-                    )}
-                  </span>
+                  <span className={typography.note}>{viaLabels[revision.via]}</span>
                 </>
               ),
             },
@@ -126,6 +144,16 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
                 const isCurrent = revision === newest && revision.outcome === 'converged'
                 return (
                   <>
+                    {revision.hasLog && (
+                      <Button
+                        variant="default"
+                        size="xs"
+                        aria-label={`Log of revision ${number}`}
+                        onClick={() => showLog(id)}
+                      >
+                        Log
+                      </Button>
+                    )}
                     <DisabledReason reason={unavailable}>
                       <Button
                         variant="default"
@@ -139,7 +167,10 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
                     <RollBackButton
                       to={address.restoreStack(connectionId, stack, id)}
                       number={number}
-                      disabledReason={unavailable ?? (isCurrent ? CURRENT_REASON : null)}
+                      disabledReason={
+                        unavailable ??
+                        (isCurrent ? CURRENT_REASON : revision.isBuildRemoved ? REMOVED_REASON : null)
+                      }
                     />
                   </>
                 )
@@ -148,6 +179,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
           ]}
         />
       </div>
+      {logged && <RevisionLog connectionId={connectionId} revision={logged} onClose={() => showLog()} />}
       {pair !== null && (
         <CompareRevisions
           connectionId={connectionId}

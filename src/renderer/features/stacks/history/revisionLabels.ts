@@ -29,3 +29,10 @@ export function formatRevisionCounts({ created, updated, removed, filesUnavailab
   const labels = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
   return labels.length === 0 ? 'nothing changed' : labels.join(', ')
 }
+
+export const liveStatus = ({ live }: StackRevision): LabeledStatus =>
+  live === 'all' ? { status: 'ok', word: 'Live' } : { status: 'warn', word: 'Partly live' }
+
+/** Empty unless the revision is a rollback. */
+export const describeRollback = ({ rollbackTo, outcome }: StackRevision): string =>
+  rollbackTo === undefined ? '' : `${outcome === 'converged' ? 'Rolled back' : 'Rollback'} to ${rollbackTo}`

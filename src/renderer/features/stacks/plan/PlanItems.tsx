@@ -2,6 +2,7 @@
 import { Button } from '@mantine/core'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useState } from 'react'
+import { withoutBuildFields } from '../../../../shared/compose/builtImages.ts'
 import { preventsStart } from '../../../../shared/compose/planSummary.ts'
 import type { PlanItem, StackPlan } from '../../../../shared/model/swarm/stack.ts'
 import { byName } from '../../../../shared/text/naturalSort.ts'
@@ -26,7 +27,9 @@ const compareItems = (a: PlanItem, b: PlanItem): number =>
 export function PlanItems({ plan }: { readonly plan: StackPlan }) {
   const [showsUnchanged, setShowsUnchanged] = useState(false)
   const unchanged = plan.items.filter(({ verb }) => verb === 'leave').length
-  const items = plan.items.filter(({ verb }) => showsUnchanged || verb !== 'leave').sort(compareItems)
+  const items = withoutBuildFields(plan)
+    .filter(({ verb }) => showsUnchanged || verb !== 'leave')
+    .sort(compareItems)
   const failing = new Set(plan.findings.filter(preventsStart).map(({ item }) => item))
   const preparations = [
     ...(plan.builds ?? []).map(({ services, node }) => ({

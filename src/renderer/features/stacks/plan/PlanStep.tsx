@@ -4,6 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { z } from 'zod'
 import { getFindingTone, preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
+import { formatCode } from '../../../../shared/compose/builtImages.ts'
 import { readProjectRecord, UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { isPlanChanged } from '../../../../shared/state/deployTurn.ts'
@@ -151,6 +152,7 @@ export function PlanStep(props: PlanStepProps) {
       {renderHead(
         plan === null ? undefined : (
           <>
+            {plan.code && `${formatCode(plan.code)} · `}
             compared with the cluster <RelativeTime at={plan.asOf} suffix="ago" />
             {plan.revision !== null && <> · revision {plan.revision} is live</>}
           </>

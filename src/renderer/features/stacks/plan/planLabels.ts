@@ -45,7 +45,9 @@ export function describeItem(item: PlanItem): string {
     case 'replace': {
       if (fields.length === 0) return item.note
       const effect =
-        tasks === 0 ? 'no restart' : `${restarts ? 'restarts' : 'starts'} ${formatPlural(tasks, 'task')}`
+        tasks === 0
+          ? 'no restart'
+          : `${item.mayStay ? 'may restart' : restarts ? 'restarts' : 'starts'} ${formatPlural(tasks, 'task')}`
       return `${kind === 'service' ? `${effect} · ` : ''}${describeFields(fields)}`
     }
     case 'create': {

@@ -1,0 +1,79 @@
+// Decides which revision of a stack is live. Jobs do not count, so a failed migration leaves the earlier one live.
+import { isDeepStrictEqual } from 'node:util'
+import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
+import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { canonicalizeSpec, findDrift, serviceFields } from '../../services/index.ts'
+import { networkNames, type LiveSwarm } from '../plan/readLiveSwarm.ts'
+import { fingerprintOf } from './revisionImages.ts'
+import type { StoredRevision } from './revisionTable.ts'
+import { listSinceLastSuccess } from './runningRevisions.ts'
+
+const hasSucceeded = ({ revision }: StoredRevision): boolean => revision.outcome === 'converged'
+const mayHaveSucceeded = (each: StoredRevision): boolean =>
+  hasSucceeded(each) || each.revision.outcome === 'detached'
+
+/**
+ * @param history newest first
+ * @param specs can be omitted if the newest revision succeeded
+ */
+export function findLiveMarks(
+  history: readonly StoredRevision[],
+  state: Pick<ClusterState, 'services' | 'tasks'>,
+  specs?: Pick<LiveSwarm, 'services' | 'networks'>,
+): Map<StoredRevision, StackRevision['live']> {
+  const candidates = listSinceLastSuccess(history)
+  const members = [...state.services.values()].filter(({ stack }) => stack === history[0]?.revision.stack)
+  const hasImage = (each: StoredRevision, name: string, image: string): boolean =>
+    each.revision.filesUnavailable
+      ? hasSucceeded(each)
+      : each.document.digests[name]?.['image'] === fingerprintOf(image)
+
+  /** Returns the revision of each task. Undefined stands for an image that no revision has. */
+  const findOwners = ({ id, name, image, update }: Service): Array<StoredRevision | undefined> => {
+    const spec = specs?.services.find((each) => each.id === id)?.spec ?? {}
+    const fields = serviceFields(canonicalizeSpec(spec, networkNames(specs?.networks ?? [])))
+    const countDrift = ({ document }: StoredRevision) =>
+      findDrift(fields, document.digests[name] ?? {}).length
+    const closest = candidates.toSorted(
+      (a, b) => countDrift(a) - countDrift(b) || Number(mayHaveSucceeded(b)) - Number(mayHaveSucceeded(a)),
+    )
+    const deployed = closest.find((each) => hasImage(each, name, image))
+    if (deployed !== undefined && hasSucceeded(deployed)) return [deployed]
+    const updatingSince = ['updating', 'paused'].includes(update.state) ? (update.startedAt ?? '') : ''
+    return [...state.tasks.values()]
+      .filter(({ serviceId, phase }) => serviceId === id && phase === 'running')
+      .map((task) => {
+        const isOutdated = Date.parse(task.createdAt) < Date.parse(updatingSince)
+        return closest.find((each) => hasImage(each, name, task.image) && !(isOutdated && each === deployed))
+      })
+  }
+  const counted = members.every(runsToCompletion)
+    ? members
+    : members.filter((each) => !runsToCompletion(each) && each.desired > 0)
+  const owners = new Map(counted.map((service) => [service.name, findOwners(service)]))
+  const inUse = candidates.filter((each) => [...owners.values()].flat().includes(each))
+
+  const isComplete = (each: StoredRevision): boolean => {
+    const { digests } = each.document
+    const isWorking = (name: string): boolean =>
+      members.some(
+        (service) =>
+          service.name === name &&
+          hasImage(each, name, service.image) &&
+          ['running', 'complete', 'stopped'].includes(service.health),
+      )
+    return (
+      (hasSucceeded(each) || Object.keys(digests).every(isWorking)) &&
+      [...owners]
+        .filter(([name]) => name in digests || each.revision.filesUnavailable)
+        .every(
+          ([name, found]) =>
+            found.length > 0 &&
+            found.every((other) => other && isDeepStrictEqual(other.document.digests[name], digests[name])),
+        )
+    )
+  }
+  const complete = inUse.find(isComplete)
+  return new Map(complete ? [[complete, 'all']] : inUse.map((each) => [each, 'partly']))
+}

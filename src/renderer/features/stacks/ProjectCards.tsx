@@ -1,0 +1,97 @@
+// Shows which commit of a project is live, where it can be reached, and how its last deploy went.
+import { useQuery } from '@tanstack/react-query'
+import { Link } from 'react-router'
+import { formatCode } from '../../../shared/compose/builtImages.ts'
+import type { StackRevision } from '../../../shared/model/swarm/stack.ts'
+import { isBeforeTurn } from '../../../shared/state/deployTurn.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useOperations } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import { Panel } from '../../ui/page/Panel.tsx'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { PortLinks } from '../services/PortLinks.tsx'
+import { SiteList } from '../siteChecks/SiteList.tsx'
+import { useSites } from '../siteChecks/useSites.ts'
+import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
+import { describeRollback, liveStatus, revisionStatus } from './history/revisionLabels.ts'
+import { nameInFile } from './plan/planLabels.ts'
+import classes from './StackPage.module.css'
+import type { StackRow } from './stackRows.ts'
+
+interface CardProps {
+  readonly connectionId: string
+  readonly stack: StackRow
+}
+
+export function ProjectCards({ connectionId, stack }: CardProps) {
+  const revisions = useQuery(revisionsQuery(useClient(), connectionId, stack.name)).data ?? []
+  const live = revisions.filter((each) => each.live)
+  return (
+    <div className={classes.cards}>
+      <Panel
+        title="Version"
+        action={<Link to={address.stackHistory(connectionId, stack.name)}>History</Link>}
+      >
+        {live.length === 0 && <StatusLabel status="idle">No revision is live</StatusLabel>}
+        {live.map((each) => (
+          <div key={each.id}>
+            <StatusLabel status={liveStatus(each).status}>
+              {liveStatus(each).word} · {formatCode(each) || `revision ${each.number}`}
+            </StatusLabel>
+            <p className={classes.second}>
+              {each.commit === undefined ? 'Deployed' : `Revision ${each.number}, deployed`}{' '}
+              <RelativeTime at={each.at} suffix="ago" /> by {each.author ?? each.who}
+            </p>
+          </div>
+        ))}
+      </Panel>
+      <AddressCard connectionId={connectionId} stack={stack} />
+      {revisions[0] && <LastDeployCard connectionId={connectionId} stack={stack} newest={revisions[0]} />}
+    </div>
+  )
+}
+
+function AddressCard({ stack: { name, services } }: CardProps) {
+  const sites = useSites(services)
+  const hasPorts = services.some(({ ports }) => ports.length > 0)
+  return (
+    <Panel title="Address">
+      {sites.length > 0 && <SiteList sites={sites} />}
+      {hasPorts && <PortLinks services={services} nameOf={(service) => nameInFile(name, service.name)} />}
+      {sites.length === 0 && !hasPorts && <p className={classes.second}>No domain or published port.</p>}
+    </Panel>
+  )
+}
+
+function LastDeployCard({ connectionId, stack: { name }, newest }: CardProps & { newest: StackRevision }) {
+  const last = useOperations().findLast(
+    (each) =>
+      each.connectionId === connectionId && each.action.kind === 'stack.deploy' && each.target.name === name,
+  )
+  // A deploy that fails before it changes anything, as in a build, adds no revision.
+  if (last?.state === 'failed' && isBeforeTurn(last) && last.startedAt > newest.at) {
+    const progress = `${address.editStack(connectionId, name)}?step=deploy&operation=${last.id}`
+    return (
+      <Panel title="Last deploy" action={<Link to={progress}>Log</Link>}>
+        <StatusLabel status="bad">Failed; nothing was changed</StatusLabel>
+        <p className={classes.second}>
+          <RelativeTime at={last.startedAt} suffix="ago" /> · {last.detail}
+        </p>
+      </Panel>
+    )
+  }
+  const { status, word } = revisionStatus(newest)
+  const log = `${address.stackHistory(connectionId, name)}?log=${newest.id}`
+  return (
+    <Panel title="Last deploy" action={newest.hasLog ? <Link to={log}>Log</Link> : undefined}>
+      <StatusLabel status={status}>
+        {word} · {describeRollback(newest) || formatCode(newest) || `revision ${newest.number}`}
+      </StatusLabel>
+      <p className={classes.second} title={newest.detail}>
+        <RelativeTime at={newest.at} suffix="ago" />
+        {newest.detail !== '' && ` · ${newest.detail}`}
+      </p>
+    </Panel>
+  )
+}

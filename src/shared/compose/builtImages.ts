@@ -1,0 +1,61 @@
+// Describes a stack's code and built images by their commit, without the internal names, constraints and labels.
+import { isBuildConstraint, isBuiltImage } from '../apps/localImages.ts'
+import type { PlanField, PlanItem, StackPlan, StackRevision } from '../model/swarm/stack.ts'
+
+export type Code = Pick<StackRevision, 'commit' | 'subject' | 'isDirty'>
+
+export const BUILT_IMAGE_PATTERN = /[\w.:/-]+_build(?:(?::[0-9a-f]{12}|@sha256:)[^\s,]*|(?=\]))/g
+
+/** For example, `247865f Gift cards`. Empty without a commit. */
+export function formatCode({ commit, subject = '', isDirty }: Code = {}): string {
+  // Anyone with access to Docker can write a subject, and the command line prints it.
+  const text = `${commit?.slice(0, 7)} ${subject.replaceAll(/\p{Cc}/gu, ' ')}`.trimEnd()
+  return commit === undefined ? '' : `${text}${isDirty ? ' (with uncommitted changes)' : ''}`
+}
+
+export const describeBuild = ({ commit, isDirty }: Code = {}): string =>
+  commit === undefined ? 'built from source' : `built from ${formatCode({ commit, isDirty })}`
+
+/** Returns undefined unless Swarmdeck built the image. Several commits can have the same image. */
+export function describeBuiltImage(image: string, revisions: readonly StackRevision[]): string | undefined {
+  const users = revisions.filter(({ builds }) => builds?.includes(image))
+  return isBuiltImage(image) ? describeBuild(users.find(({ live }) => live) ?? users[0]) : undefined
+}
+
+type Changes = Pick<StackPlan, 'stack' | 'items' | 'builds'> & { readonly code?: Code | undefined }
+
+export const willBuild = ({ stack, builds = [] }: Changes, { kind, name }: PlanItem): boolean =>
+  kind === 'service' && builds.some(({ services }) => services.includes(name.slice(stack.length + 1)))
+
+/** @param before describes the builds that the changes replace */
+export const withoutBuildFields = (changes: Changes, before = 'current build'): PlanItem[] =>
+  changes.items.map((item) => {
+    const isPending = willBuild(changes, item)
+    const fields = item.fields
+      // The platforms are unknown until the image is built.
+      .filter(({ name }) => !isPending || !name.startsWith('platforms.'))
+      .flatMap((field) => hideBuildField(field, before, describeBuild(changes.code)))
+    // A build can result in the image that is already running.
+    const mayStay = isPending && item.verb === 'update' && fields.every(({ name }) => name === 'image')
+    return mayStay
+      ? { ...item, fields, note: item.note.replace(/\bwill\b/, 'may'), mayStay }
+      : { ...item, fields }
+  })
+
+/** Returns nothing for a constraint or label that only follows the image. */
+export function hideBuildField(field: PlanField, oldBuild: string, newBuild: string): PlanField[] {
+  const [now, after] = [hideBuild(field.now, oldBuild), hideBuild(field.after, newBuild)]
+  if (now === field.now && after === field.after) return [field]
+  const isSame = hideBuild(field.now, 'built') === hideBuild(field.after, 'built')
+  if (isSame && (field.name !== 'image' || field.now === field.after)) return []
+  return [{ ...field, now, after: after === now ? `${after} again` : after }]
+}
+
+const hideBuild = (value: string | null, text: string): string | null =>
+  value &&
+  (value
+    .split(', ')
+    .filter((each) => !isBuildConstraint(each))
+    .join(', ')
+    .replaceAll(BUILT_IMAGE_PATTERN, text) ||
+    null)
