@@ -1,19 +1,25 @@
 // Shows which commit of a project is live, where it can be reached, and how its last deploy went.
+import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { formatCode } from '../../../shared/compose/builtImages.ts'
+import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import type { StackRevision } from '../../../shared/model/swarm/stack.ts'
 import { isBeforeTurn } from '../../../shared/state/deployTurn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useOperations } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
+import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { PortLinks } from '../services/PortLinks.tsx'
 import { SiteList } from '../siteChecks/SiteList.tsx'
 import { useSites } from '../siteChecks/useSites.ts'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
+import { AddressDialog } from './domains/AddressDialog.tsx'
 import { describeRollback, liveStatus, revisionStatus } from './history/revisionLabels.ts'
 import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'
@@ -46,17 +52,29 @@ export function ProjectCards({ connectionId, stack }: CardProps) {
           </div>
         ))}
       </Panel>
-      <AddressCard connectionId={connectionId} stack={stack} />
+      <AddressCard connectionId={connectionId} stack={stack} revision={live[0] ?? revisions[0]} />
       {revisions[0] && <LastDeployCard connectionId={connectionId} stack={stack} newest={revisions[0]} />}
     </div>
   )
 }
 
-function AddressCard({ stack: { name, services } }: CardProps) {
+function AddressCard({ connectionId, stack: { name, services }, revision }: CardProps & { revision?: StackRevision }) {
   const sites = useSites(services)
   const hasPorts = services.some(({ ports }) => ports.length > 0)
+  const blocked = useDisabledReason()
+  const edit = ({ id }: StackRevision) =>
+    openDialog(`Address of ${name}`, ({ close }) => (
+      <AddressDialog connectionId={connectionId} stack={name} services={services} revision={id} onClose={close} />
+    ))
+  const action = revision && (
+    <DisabledReason reason={blocked}>
+      <Button size="xs" variant="default" onClick={() => edit(revision)}>
+        {services.some(({ labels }) => DOMAINS_LABEL in labels) ? 'Edit domain…' : 'Add domain…'}
+      </Button>
+    </DisabledReason>
+  )
   return (
-    <Panel title="Address">
+    <Panel title="Address" action={action}>
       {sites.length > 0 && <SiteList sites={sites} />}
       {hasPorts && <PortLinks services={services} nameOf={(service) => nameInFile(name, service.name)} />}
       {sites.length === 0 && !hasPorts && <p className={classes.second}>No domain or published port.</p>}

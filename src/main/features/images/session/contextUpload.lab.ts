@@ -18,7 +18,8 @@ describe.skipIf(!hasLab)('the upload of a build context', () => {
   beforeAll(() => void (connection = labConnection()))
   afterAll(() => connection.close())
 
-  async function build(whole: BuildContext, cacheKey: string, log: string[] = []) {
+  async function build(whole: BuildContext, cacheKey: string, node = 'node1') {
+    const log: string[] = []
     const context = await applyIgnoreFile(whole, 'Dockerfile')
     const options = {
       context,
@@ -27,7 +28,7 @@ describe.skipIf(!hasLab)('the upload of a build context', () => {
       target: '',
       args: {},
       secrets: {},
-      node: 'node1',
+      node,
     }
     const id = await runBuild(
       await connection.ready(signal),
@@ -130,7 +131,8 @@ describe.skipIf(!hasLab)('the upload of a build context', () => {
       )
     await build(toContext('one'), key)
     expect((await build(toContext('two'), key)).sent).toBe('Sent 2 files')
-    await build(await createFolder({ page: 'other' }).read(), key)
+    // Under another name for the node, this process does not remember the build.
+    await build(await createFolder({ page: 'other' }).read(), key, 'another client')
     await new Promise((resolve) => setTimeout(resolve, 1000))
     const startedAt = Math.floor(Date.now() / 1000)
     const { sh, log } = await build(toContext('two'), key)

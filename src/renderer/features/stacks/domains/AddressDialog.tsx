@@ -1,0 +1,74 @@
+// Changes a project's domains. It deploys the live revision again, so it needs no folder and runs no migration.
+import { useDebouncedValue } from '@mantine/hooks'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import { readRoute } from '../../../../shared/compose/projectDomains.ts'
+import { RUN_ONCE_LABEL, type Service } from '../../../../shared/model/swarm/service.ts'
+import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
+import { isRelay } from '../../../../shared/network/portRelay.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import { ActionForm } from '../../actions/ActionForm.tsx'
+import { nameInFile } from '../plan/planLabels.ts'
+import { DomainFields } from './DomainFields.tsx'
+import { toDomainOptions, type DomainValues } from './domainValues.ts'
+
+const TYPING_DELAY_MS = 600
+
+interface AddressDialogProps {
+  readonly connectionId: string
+  readonly stack: string
+  readonly services: readonly Service[]
+  /** The ID of the live revision. */
+  readonly revision: string
+  readonly onClose: () => void
+}
+
+export function AddressDialog({ connectionId, stack, services, revision, onClose }: AddressDialogProps) {
+  const client = useClient()
+  const names = services
+    .filter(({ labels }) => !(RUN_ONCE_LABEL in labels) && !isRelay({ Labels: labels }))
+    .toSorted((a, b) => rank(b) - rank(a))
+    .map(({ name }) => nameInFile(stack, name))
+  const routed = services.flatMap(({ name, labels }) => {
+    const text = readRoute(name, labels)?.domains.join(', ')
+    return text === undefined ? [] : { service: nameInFile(stack, name), text, port: '' }
+  })
+  const [initial] = useState<DomainValues>({
+    rows: routed.length > 0 ? routed : [{ service: names[0] ?? '', text: '', port: '' }],
+    email: '',
+  })
+  const [values, setValues] = useState(initial)
+  const [settled] = useDebouncedValue(values, TYPING_DELAY_MS)
+  const { data: options, errors = {} } = toDomainOptions(
+    settled,
+    routed.map(({ service }) => service),
+  )
+  const isReady = options !== undefined && JSON.stringify(settled) !== JSON.stringify(initial)
+  const plan = useQuery({
+    queryKey: ['domain plan', connectionId, revision, options],
+    queryFn: ({ signal }) =>
+      client.stacks.planRevision({ connectionId, stack, revision, prune: false, ...options }, { signal }),
+    enabled: isReady,
+    gcTime: 0,
+    staleTime: Infinity,
+    retry: false,
+  })
+  return (
+    <ActionForm
+      connectionId={connectionId}
+      actions={plan.data === undefined ? [] : [{ kind: 'stack.deploy', stack, plan: plan.data.id }]}
+      isReady={isReady && plan.error === null}
+      isDebouncing={settled !== values || plan.isFetching}
+      onRecheck={() => void plan.refetch()}
+      confirm={`Deploy ${stack}`}
+      onClose={onClose}
+    >
+      <DomainFields services={names} values={values} errors={settled === values ? errors : {}} onChange={setValues} />
+      {plan.error !== null && <ErrorNotice error={plan.error} />}
+    </ActionForm>
+  )
+}
+
+/** The likeliest website comes first. */
+const rank = (service: Service): number => (isDatabaseImage(service) ? -1 : service.ports.length)
