@@ -58,13 +58,23 @@ export function ProjectCards({ connectionId, stack }: CardProps) {
   )
 }
 
-function AddressCard({ connectionId, stack: { name, services }, revision }: CardProps & { revision?: StackRevision }) {
+function AddressCard({
+  connectionId,
+  stack: { name, services },
+  revision,
+}: CardProps & { revision?: StackRevision }) {
   const sites = useSites(services)
   const hasPorts = services.some(({ ports }) => ports.length > 0)
   const blocked = useDisabledReason()
   const edit = ({ id }: StackRevision) =>
     openDialog(`Address of ${name}`, ({ close }) => (
-      <AddressDialog connectionId={connectionId} stack={name} services={services} revision={id} onClose={close} />
+      <AddressDialog
+        connectionId={connectionId}
+        stack={name}
+        services={services}
+        revision={id}
+        onClose={close}
+      />
     ))
   const action = revision && (
     <DisabledReason reason={blocked}>

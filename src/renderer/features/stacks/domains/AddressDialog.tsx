@@ -7,6 +7,7 @@ import { RUN_ONCE_LABEL, type Service } from '../../../../shared/model/swarm/ser
 import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
 import { isRelay } from '../../../../shared/network/portRelay.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
+import { errorData } from '../../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
 import { nameInFile } from '../plan/planLabels.ts'
@@ -64,8 +65,13 @@ export function AddressDialog({ connectionId, stack, services, revision, onClose
       confirm={`Deploy ${stack}`}
       onClose={onClose}
     >
-      <DomainFields services={names} values={values} errors={settled === values ? errors : {}} onChange={setValues} />
-      {plan.error !== null && <ErrorNotice error={plan.error} />}
+      <DomainFields
+        services={names}
+        values={values}
+        errors={settled === values ? errors : {}}
+        onChange={setValues}
+      />
+      {plan.error !== null && <ErrorNotice error={errorData(plan.error)} />}
     </ActionForm>
   )
 }
