@@ -27,7 +27,8 @@ it.each([
   [['stack', 'rm', 'shop'], 'The stack commands are plan, deploy, history, rollback and status.'],
   [['--dmeo'], 'Unknown option --dmeo. Did you mean --demo?'],
   [['server'], 'Unknown command server. Did you mean serve?'],
-  [['down'], 'Unknown command down.'],
+  [['restart'], 'Unknown command restart.'],
+  [['stack', 'ps', 'shop'], 'The stack commands are plan, deploy, history, rollback and status.'],
   [['--data'], '--data takes a value.'],
   [['--demo=yes'], '--demo takes no value.'],
 ])('rejects %j', (args, reason) => {

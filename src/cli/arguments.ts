@@ -4,10 +4,15 @@ import { findClosest } from '../main/core/compose/validate/typoSuggestions.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck up                build and deploy the Compose project in this folder
+       swarmdeck ps                list its services
+       swarmdeck logs              show their logs
+       swarmdeck exec SERVICE CMD  run a command in a service's task
+       swarmdeck run SERVICE CMD   run a command in a temporary task
+       swarmdeck down              remove the project's stack
        swarmdeck plan STACK        show what a deploy would change (swarmdeck plan --help)
        swarmdeck deploy STACK      deploy a stack and wait for the result
-       swarmdeck history STACK     list a stack's revisions
-       swarmdeck rollback STACK    deploy an earlier revision
+       swarmdeck history [STACK]   list a stack's revisions
+       swarmdeck rollback [STACK]  deploy an earlier revision
        swarmdeck status [STACK]    show the health of a swarm or stack
        swarmdeck serve [options]   run the browser host with its REST API (swarmdeck serve --help)
        swarmdeck service install   install it as a systemd service (swarmdeck service --help)
@@ -31,7 +36,11 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-const STACK_VERBS = ['up', 'plan', 'deploy', 'history', 'rollback', 'status'] as const
+const COMPOSE_VERBS = ['ps', 'logs', 'exec', 'run', 'down'] as const
+const STACK_VERBS = ['up', 'plan', 'deploy', 'history', 'rollback', 'status', ...COMPOSE_VERBS] as const
+/** Docker and Compose take these options before the command. Each has a value. */
+const LEADING_OPTION =
+  /^(?:(-[Hfp])=?(.*)|(--(?:host|context|cluster|file|project-name|env-file|profile))(?:=(.*))?)$/s
 export type StackVerb = (typeof STACK_VERBS)[number]
 
 export type Command =
@@ -47,20 +56,24 @@ export type Command =
 export function parseCommand(args: readonly string[]): Command {
   const [verb, ...rest] = args
   if (verb === 'serve' || verb === 'service') return { kind: verb, args: rest }
-  // The Docker CLI takes -H and --context before the command. Accept that order too, for existing scripts.
-  const verbIndex = /^(-H|--host|--context)$/.test(verb ?? '')
-    ? 2
-    : /^(-H|--host=|--context=)/.test(verb ?? '')
-      ? 1
-      : 0
+  const leading: string[] = []
+  let verbIndex = 0
+  for (let match; (match = LEADING_OPTION.exec(args[verbIndex] ?? '')); verbIndex += 1) {
+    const [, short, attached, long, value] = match
+    // After `logs`, -f means follow.
+    leading.push(
+      short === '-f' ? '--file' : (short ?? long ?? ''),
+      attached || (value ?? args[++verbIndex] ?? ''),
+    )
+  }
   // `swarmdeck stack deploy` is accepted too, so that a script only needs to replace the word `docker`.
   const hasStackWord = args[verbIndex] === 'stack'
   const stackVerb = STACK_VERBS.find((each) => each === args[hasStackWord ? verbIndex + 1 : verbIndex])
-  if (stackVerb !== undefined)
+  if (stackVerb !== undefined && !(hasStackWord && COMPOSE_VERBS.some((each) => each === stackVerb)))
     return {
       kind: 'stack',
       verb: stackVerb,
-      args: [...args.slice(0, verbIndex), ...args.slice(verbIndex + (hasStackWord ? 2 : 1))],
+      args: [...leading, ...args.slice(verbIndex + (hasStackWord ? 2 : 1))],
     }
   if (hasStackWord)
     return { kind: 'refused', reason: 'The stack commands are plan, deploy, history, rollback and status.' }

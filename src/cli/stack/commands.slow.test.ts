@@ -18,6 +18,7 @@ import { getKeyFingerprint, startSshServer } from '../../testing/docker/sshServe
 import { parseCommand } from '../arguments.ts'
 import { runCommand } from './runCommand.ts'
 import { createPrinter, type Terminal } from './terminal.ts'
+import { fakeStreams } from '../../testing/stacks/fakeStreams.ts'
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 })
 
@@ -86,7 +87,7 @@ async function run(
     cwd: host.home,
     out: print,
     err: print,
-    readStdin: async () => Buffer.from(JSON.stringify(stack)),
+    ...fakeStreams(JSON.stringify(stack)),
     confirm,
     interrupt: new AbortController().signal,
     env: { ...env, DOCKER_HOST: `unix://${socket}` },

@@ -5,6 +5,7 @@ import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
+import { formatTable } from './terminal.ts'
 
 const OUTCOMES: Record<StackRevision['outcome'], string> = {
   running: 'deploying',
@@ -36,10 +37,24 @@ export async function showHistory(session: Session, report: Report): Promise<num
         .join(' · '),
     ]),
   ]
-  const widths = header.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
-  const pad = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
-  session.terminal.out(...rows.map((row) => row.map(pad).join('   ').trimEnd()))
+  session.terminal.out(...formatTable(rows))
   return 0
+}
+
+/** In a project's folder, a lone number is a revision, unless a stack with that name has a history. */
+export async function withRevisionOperand(session: Session, project: string): Promise<Session> {
+  const { client, connectionId, options, startDeadline } = session
+  const revisions = await client.stacks.revisions(
+    { connectionId, stack: options.revision ?? '' },
+    { signal: startDeadline() },
+  )
+  return {
+    ...session,
+    options:
+      revisions.length > 0
+        ? { ...options, stack: options.revision ?? '', revision: undefined }
+        : { ...options, stack: project },
+  }
 }
 
 /** The default is the release before the newest, which also undoes a failed deploy. */

@@ -1,97 +1,20 @@
 // Parses the options of the stack commands, in the syntax of the Docker CLI.
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
+import { logQuery } from '../../shared/contract/logs.ts'
 import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
 import { domainChanges, domainOptions, type DomainChanges } from '../../shared/compose/projectDomains.ts'
 import { resolveImage, stackName } from '../../shared/model/swarm/stack.ts'
 import { parseDuration } from '../../shared/text/units.ts'
 import { describeUnknown, type StackVerb } from '../arguments.ts'
+import { flagsByVerb, isComposeOnly } from './flags.ts'
 
-interface Flag {
-  readonly name: string
-  readonly short?: string
-  /** The value's placeholder in the help text, such as `FILE`. Omitted for boolean flags. */
-  readonly value?: string
-  readonly help: string
-}
-
-const commonFlags: readonly Flag[] = [
-  { name: 'host', short: 'H', value: 'ADDRESS', help: 'a manager, such as ssh://root@HOST' },
-  { name: 'host-key', value: 'SHA256:…', help: 'fingerprint of the SSH host key' },
-  { name: 'context', value: 'NAME', help: 'a Docker context' },
-  { name: 'cluster', value: 'NAME', help: 'a cluster saved in Swarmdeck' },
-  { name: 'data', value: 'DIR', help: 'data folder of the saved cluster' },
-  { name: 'key-file', value: 'FILE', help: 'key file used by swarmdeck serve' },
-  { name: 'timeout', value: 'DURATION', help: 'how long to wait (default 5m)' },
-  { name: 'json', help: 'write one JSON object to standard output' },
-  { name: 'help', short: 'h', help: 'show this help' },
-]
-const registryAuthFlag: Flag = { name: 'with-registry-auth', help: 'send registry credentials to the swarm' }
-const planFlags: readonly Flag[] = [
-  { name: 'env-file', value: 'FILE', help: 'file with variables; repeatable' },
-  { name: 'prune', help: 'remove services that are not in the files' },
-  { name: 'resolve-image', value: 'WHEN', help: 'always (default), changed or never' },
-  registryAuthFlag,
-]
-const fileFlags: readonly Flag[] = [
-  {
-    name: 'compose-file',
-    short: 'c',
-    value: 'FILE',
-    help: 'stack file, or - for standard input; repeatable',
-  },
-  ...planFlags,
-]
-const projectFlags: readonly Flag[] = [
-  { name: 'file', short: 'f', value: 'FILE', help: 'Compose file; repeatable' },
-  { name: 'project-name', short: 'p', value: 'NAME', help: 'name of the stack' },
-  { name: 'profile', value: 'NAME', help: 'profile to enable; repeatable' },
-  { name: 'dry-run', help: 'show the plan, and build and change nothing' },
-  { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
-  { name: 'domain', value: 'SERVICE=NAME', help: 'give a service a domain with HTTPS, or none; repeatable' },
-  { name: 'email', value: 'ADDRESS', help: 'email for Let’s Encrypt, if the swarm has no Traefik' },
-  { name: 'registry', value: 'PREFIX', help: 'push built images to a registry, or none' },
-  { name: 'build-on', value: 'NODE', help: 'node that builds the images, or auto' },
-  { name: 'build', help: 'no effect: changed images are always built' },
-  { name: 'rebuild', help: 'build all images again, with fresh base images' },
-  { name: 'progress', value: 'MODE', help: 'auto (default), plain for all output, or quiet' },
-  { name: 'adopt', help: 'take over a stack that was not deployed from a folder' },
-  ...planFlags,
-]
-const deployFlags: readonly Flag[] = [
-  { name: 'yes', short: 'y', help: 'skip confirmation, even if data is at risk' },
-  { name: 'detach', short: 'd', help: 'exit once Docker has accepted the changes' },
-  { name: 'quiet', short: 'q', help: 'print only warnings and errors' },
-]
-const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
-  up: [...projectFlags, ...deployFlags, ...commonFlags],
-  plan: [...fileFlags, { name: 'exit-code', help: 'exit with code 2 if there are changes' }, ...commonFlags],
-  deploy: [...fileFlags, ...deployFlags, ...commonFlags],
-  history: commonFlags,
-  rollback: [registryAuthFlag, ...deployFlags, ...commonFlags],
-  status: commonFlags,
-}
-const operandsByVerb: Record<StackVerb, string> = {
-  up: '',
-  plan: '-c FILE STACK',
-  deploy: '-c FILE STACK',
-  history: 'STACK',
-  rollback: 'STACK [REVISION]',
-  status: '[STACK]',
-}
 const MAX_TIMEOUT_MS = 24 * 60 * 60_000
 const progressMode = z.enum(['auto', 'tty', 'plain', 'quiet'], 'Use auto, tty, plain or quiet.')
+const replicaIndex = z.coerce.number('Enter a number.').int().min(1, 'The first replica is 1.')
+const toNumber = (text: string) => (/^\d+$/.test(text) ? Number(text) : text)
 const TRUE_PATTERN = /^(1|t|true)$/i
-
-export const formatUsage = (verb: StackVerb): string =>
-  [
-    `Usage: swarmdeck ${verb} [options] ${operandsByVerb[verb]}`.trimEnd(),
-    ...flagsByVerb[verb].map(
-      ({ name, short, value = '', help }) =>
-        `  ${short ? `-${short},` : '   '} --${name} ${value}`.padEnd(30) + help,
-    ),
-  ].join('\n')
 
 /** `ssh-keygen -l` prints the fingerprint between the key's size and its comment. */
 function findFingerprint(text: string | undefined): string | undefined {
@@ -115,7 +38,8 @@ function parseDomains(values: readonly string[], invalid: (message: string) => E
 }
 
 /** Works on invalid command lines too, so that a usage error can be reported as JSON. */
-export const wantsJson = (args: readonly string[]): boolean =>
+export const wantsJson = (verb: StackVerb, args: readonly string[]): boolean =>
+  flagsByVerb[verb].some(({ name }) => name === 'json') &&
   args.some((arg) => /^--json(=(1|t|true))?$/i.test(arg))
 
 export type Options = NonNullable<ReturnType<typeof parseOptions>>
@@ -125,11 +49,11 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   const invalid = (message: string) =>
     new AppError('input.invalid', message, { hint: `See swarmdeck ${verb} --help.` })
   const flags = flagsByVerb[verb]
-  const { tokens, positionals } = parseArgs({
+  const { tokens } = parseArgs({
     // The Docker CLI accepts `-c=FILE` and `-d=false`, but Node's parser does not.
     args: args.map((arg) => {
       const flag = flags.find(({ short }) => short !== undefined && arg.startsWith(`-${short}=`))
-      return flag === undefined ? arg : `--${flag.name}${arg.slice(2)}`
+      return flag === undefined ? arg.replace(/^--no-TTY/, '--no-tty') : `--${flag.name}${arg.slice(2)}`
     }),
     options: Object.fromEntries(
       flags.map(({ name, short, value }) => [
@@ -144,8 +68,18 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   const allValues = (name: string) => valuesByFlag.get(name) ?? []
   const lastValue = (name: string) => allValues(name).at(-1)
   const isOn = (name: string) => TRUE_PATTERN.test(lastValue(name) ?? '')
+  const hasCommand = verb === 'exec' || verb === 'run'
+  const operands = tokens.filter((token) => token.kind === 'positional')
+  // The options after the service belong to its command.
+  const end = hasCommand ? (operands[0]?.index ?? Infinity) : Infinity
+  const positionals = hasCommand ? args.slice(end) : operands.map(({ value }) => value)
   for (const token of tokens) {
-    if (token.kind !== 'option') continue
+    if (token.kind !== 'option' || token.index > end) continue
+    const isPort = verb === 'run' && token.rawName === '-p' && /^[\d.]+:\d/.test(token.value ?? '')
+    if (isPort || isComposeOnly(verb, token.rawName))
+      throw invalid(
+        `swarmdeck ${verb} does not support Compose’s option ${isPort ? '--publish' : token.rawName}.`,
+      )
     const flag = flags.find(({ name }) => name === token.name)
     if (flag === undefined)
       throw invalid(
@@ -157,7 +91,11 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
       )
     // Reject empty values, which usually come from an unset shell variable. Falling back to the default could
     // select the wrong cluster.
-    if (flag.value && (!token.value || /^-./.test(token.value)))
+    if (
+      flag.value &&
+      (flag.name !== 'entrypoint' || token.value === undefined) &&
+      (!token.value || /^-./.test(token.value))
+    )
       throw invalid(`${token.rawName} needs a value.`)
     const value = token.value ?? 'true'
     if (!flag.value && !/^([01tf]|true|false)$/i.test(value))
@@ -173,11 +111,21 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   }
   const files = [...allValues('compose-file').flatMap((each) => each.split(',')), ...allValues('file')]
   const timeoutMs = Math.ceil((parseDuration(lastValue('timeout') ?? '5m') ?? 0) / 1e6)
-  if (verb === 'up' && positionals.length > 0)
-    throw invalid('up deploys all services, and takes no arguments. To name the stack, pass -p.')
+  const takesServices = hasCommand || verb === 'ps' || verb === 'logs'
+  const projectName = lastValue('project-name')
+  const [stack, revision, ...rest] = [
+    ...(projectName ? [projectName] : []),
+    ...(takesServices ? [] : positionals),
+  ]
+  const [service = '', ...command] = hasCommand ? positionals : []
+  if ((verb === 'up' || verb === 'down') && positionals.length > 0)
+    throw invalid(`${verb} applies to all services, and takes no arguments. To name the stack, pass -p.`)
+  if (hasCommand && (service === '' || (verb === 'exec' && command.length === 0)))
+    throw invalid(`Specify a service and a command, as in swarmdeck ${verb} web sh.`)
   if (
-    positionals.length > (verb === 'rollback' ? 2 : 1) ||
-    (verb !== 'status' && verb !== 'up' && positionals.length === 0)
+    rest.length > 0 ||
+    (verb !== 'rollback' && revision !== undefined) ||
+    ((verb === 'plan' || verb === 'deploy') && stack === undefined)
   )
     throw invalid(`Specify one stack name${verb === 'rollback' ? ' and at most one revision' : ''}.`)
   if ((verb === 'plan' || verb === 'deploy') && files.length === 0)
@@ -194,10 +142,31 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   const progress = parse('--progress', progressMode, lastValue('progress') ?? 'auto')
   return {
     verb,
-    /** If empty, `status` reports on the whole swarm, and `up` uses the project's name. */
-    stack: parse('STACK', stackName.optional(), lastValue('project-name') ?? positionals[0]) ?? '',
+    /** If empty, `status` reports on the whole swarm, and other commands use the project's name. */
+    stack: parse('STACK', stackName.optional(), stack) ?? '',
     /** A revision's number or ID. */
-    revision: positionals[1],
+    revision,
+    services: hasCommand ? [service] : takesServices ? positionals : [],
+    command: command[0] === '--' ? command.slice(1) : command,
+    index: parse('--index', replicaIndex.optional(), lastValue('index')),
+    user: lastValue('user'),
+    workdir: lastValue('workdir'),
+    entrypoint: lastValue('entrypoint'),
+    /** `NAME=value`, or `NAME` to pass on the shell's variable. */
+    variables: allValues('env'),
+    wantsTty: !isOn('no-tty') && TRUE_PATTERN.test(lastValue('tty') ?? 'true'),
+    isInteractive: TRUE_PATTERN.test(lastValue('interactive') ?? 'true'),
+    follow: isOn('follow'),
+    tail: parse('--tail', logQuery.shape.tail, toNumber(lastValue('tail') ?? 'all')),
+    since: parse(
+      '--since',
+      logQuery.shape.since,
+      lastValue('since')?.replace(/^[\d-]{10}$/, (day) => (day.includes('-') ? `${day}T00:00` : day)),
+    ),
+    timestamps: isOn('timestamps'),
+    hasLogPrefix: !isOn('no-log-prefix'),
+    namesOnly: isOn('services'),
+    volumes: isOn('volumes'),
     files,
     envFiles: allValues('env-file'),
     profiles: allValues('profile'),

@@ -15,7 +15,7 @@ import {
   type AdaptChoices,
 } from '../../shared/model/swarm/stack.ts'
 import type { Options } from './options.ts'
-import { readVariables } from './readStackFiles.ts'
+import { readInputFile, readVariables } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
 
 export interface Project {
@@ -27,18 +27,23 @@ export interface Project {
   readonly choices: AdaptChoices
 }
 
-/** Throws AppError `input.invalid` if there is no project, or if a file cannot be read. */
-export async function readProject(options: Options, terminal: Terminal): Promise<Project> {
+async function locateProject(options: Options, terminal: Terminal) {
   const { COMPOSE_ENV_FILES: listed, COMPOSE_DISABLE_ENV_FILE: disabled = '' } = terminal.env
   const envFiles = options.envFiles.length > 0 || !listed ? options.envFiles : listed.split(',')
   const readsDotEnv = envFiles.length === 0 && !/^(1|t|true)$/i.test(disabled)
   const given = await readVariables({ ...options, envFiles }, terminal)
   // Without -f, the current folder's `.env` can name the files. It then overrides the `.env` beside them.
   const local = readsDotEnv && options.files.length === 0 ? await readDotEnv(terminal.cwd, given) : {}
-  const { paths, hasNamedFiles } = await findFiles(options.files, { ...local, ...given }, terminal)
+  const { paths, hasNamedFiles } = await findFiles(options, { ...local, ...given }, terminal)
   const folder = dirname(paths[0] ?? '')
   const env = folder === resolve(terminal.cwd) ? given : { ...local, ...given }
   const compose = paths.map((path) => relativePosixPath(folder, path))
+  return { folder, compose, env, readsDotEnv, hasNamedFiles }
+}
+
+/** Throws AppError `input.invalid` if there is no project, or if a file cannot be read. */
+export async function readProject(options: Options, terminal: Terminal): Promise<Project> {
+  const { folder, compose, env, readsDotEnv, hasNamedFiles } = await locateProject(options, terminal)
   // Unlike a caller of the browser host, the user of a terminal may read any file.
   const read = await readComposeFiles(folder, compose, terminal.interrupt, parse(folder).root, env)
   // `--env-file` replaces `.env`, which a service may still use as its `env_file`.
@@ -56,19 +61,30 @@ export async function readProject(options: Options, terminal: Terminal): Promise
   const choices = {
     [NAMED_OVERRIDE_CHOICE]: { on: hasNamedFiles && /\.override\.ya?ml$/.test(compose[1] ?? '') },
   }
-  const stack = options.stack || nameStack(source, folder)
-  if (stack === undefined)
-    throw new AppError('input.invalid', 'The project’s name is not a valid stack name.', {
-      hint: 'Pass a name with -p.',
-    })
-  return { stack, folder, source, choices }
+  return { stack: options.stack || nameStack(source, folder), folder, source, choices }
 }
 
-function nameStack(source: StackSource, folder: string): string | undefined {
+/** Reads only the files that can name the project, so that a mistake in another file does not block `logs`. */
+export async function findStackName(options: Options, terminal: Terminal): Promise<string> {
+  if (options.stack !== '') return options.stack
+  const { folder, compose, env, readsDotEnv } = await locateProject(options, terminal)
+  const files = await Promise.all(
+    compose.map(async (path) => stackFileOf(path, await readInputFile(join(folder, path)))),
+  )
+  const variables = readsDotEnv ? { ...(await readDotEnv(folder, env)), ...env } : env
+  return nameStack({ files, compose, env: variables, profiles: [] }, folder)
+}
+
+function nameStack(source: StackSource, folder: string): string {
   const files = ProjectFiles.of(source)
   const name = findProjectName(files, source.compose, variablesOf(source, { variables: {} }).lookup)
-  return stackName.safeParse((name ?? basename(folder)).toLowerCase().replaceAll(/[^a-z0-9_-]|^[_-]+/g, ''))
-    .data
+  const stack = stackName.safeParse(
+    (name ?? basename(folder)).toLowerCase().replaceAll(/[^a-z0-9_-]|^[_-]+/g, ''),
+  ).data
+  if (stack !== undefined) return stack
+  throw new AppError('input.invalid', 'The project’s name is not a valid stack name.', {
+    hint: 'Pass a name with -p.',
+  })
 }
 
 async function readDotEnv(folder: string, env: StackSource['env']): Promise<StackSource['env']> {
@@ -78,7 +94,7 @@ async function readDotEnv(folder: string, env: StackSource['env']): Promise<Stac
   )
 }
 
-async function findFiles(files: Options['files'], env: StackSource['env'], { cwd }: Terminal) {
+async function findFiles({ verb, files }: Options, env: StackSource['env'], { cwd }: Terminal) {
   const listed = env['COMPOSE_FILE']?.split(env['COMPOSE_PATH_SEPARATOR'] || delimiter) ?? []
   const named = files.length > 0 ? files : listed.filter((path) => path !== '')
   if (named.length > 0) return { paths: named.map((path) => resolve(cwd, path)), hasNamedFiles: true }
@@ -87,7 +103,7 @@ async function findFiles(files: Options['files'], env: StackSource['env'], { cwd
     if (found.length > 0) return { paths: found.map((name) => join(folder, name)), hasNamedFiles: false }
     if (folder === dirname(folder))
       throw new AppError('input.invalid', `There is no Compose file in ${cwd} or its parent folders.`, {
-        hint: 'Run the command in the project’s folder, or pass the file with -f.',
+        hint: `Run the command in the project’s folder, or ${verb === 'up' ? 'pass the file with -f' : 'name the stack with -p'}.`,
       })
   }
 }

@@ -2,6 +2,8 @@
 // resolved from the folder of the first file.
 import { readFile } from 'node:fs/promises'
 import { dirname, isAbsolute, resolve } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { abortable } from '../../shared/rpc/flowControl.ts'
 import { decodeText } from '../../main/core/compose/load/decodeText.ts'
 import { cleanPath } from '../../main/core/compose/load/paths.ts'
 import { Problems } from '../../main/core/compose/load/problems.ts'
@@ -33,7 +35,7 @@ export async function readSource(options: Options, terminal: Terminal): Promise<
     const path = resolve(cwd, name)
     files.push(
       name === '-'
-        ? stackFileOf('(stdin).yml', await terminal.readStdin())
+        ? stackFileOf('(stdin).yml', await abortable(buffer(terminal.stdin), terminal.interrupt))
         : stackFileOf(relativePosixPath(folder, path), await readInputFile(path)),
     )
   }

@@ -30,6 +30,9 @@ export interface Report {
   services?: (Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired' | 'nextRunAt'> & {
     /** The images of the running tasks. During an update, they can differ from `image`. */
     runningImages: string[]
+    /** From `ps`. */
+    nodes?: string[]
+    addresses?: string[]
   })[]
   error?: AppErrorData
 }

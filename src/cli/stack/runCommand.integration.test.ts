@@ -13,6 +13,7 @@ import { findEndpoint } from './findEndpoint.ts'
 import { parseOptions } from './options.ts'
 import { runCommand } from './runCommand.ts'
 import { createPrinter, type Terminal } from './terminal.ts'
+import { fakeStreams } from '../../testing/stacks/fakeStreams.ts'
 
 let demo: DemoEngine
 let desktop: TestApp
@@ -48,7 +49,7 @@ async function run(line: string, overrides: Partial<Terminal> = {}) {
     cwd: desktop.home,
     out: printer('out'),
     err: printer('err'),
-    readStdin: async () => new Uint8Array(),
+    ...fakeStreams(),
     confirm: null,
     interrupt: new AbortController().signal,
     ...overrides,

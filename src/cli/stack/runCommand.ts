@@ -1,17 +1,32 @@
 import { asAppError } from '../../shared/rpc/dispatch.ts'
 import type { StackVerb } from '../arguments.ts'
 import { deploy } from './deploy.ts'
+import { down } from './down.ts'
+import { formatUsage } from './flags.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
-import { findRollbackTarget, showHistory } from './history.ts'
-import { formatUsage, parseOptions, wantsJson } from './options.ts'
+import { findRollbackTarget, showHistory, withRevisionOperand } from './history.ts'
+import { showLogs } from './logs.ts'
+import { parseOptions, wantsJson, type Options } from './options.ts'
 import { planFiles, planRollback, showPlan } from './plan.ts'
+import { listServices } from './ps.ts'
+import { findStackName } from './readProject.ts'
 import { readSource } from './readStackFiles.ts'
 import type { Report } from './report.ts'
-import { withSession } from './session.ts'
+import { withSession, type Session } from './session.ts'
 import { showStatus } from './status.ts'
 import type { Terminal } from './terminal.ts'
 import { withTerminalHints } from './terminalHints.ts'
 import { up } from './up.ts'
+
+const notBuilt = () => Promise.resolve(1)
+const PROJECT_COMMANDS = {
+  history: showHistory,
+  ps: listServices,
+  logs: showLogs,
+  down,
+  exec: notBuilt,
+  run: notBuilt,
+}
 
 /** Returns the exit code: 0 for success, 1 for any failure, and 2 if `plan --exit-code` finds changes. */
 export async function runCommand(
@@ -19,7 +34,7 @@ export async function runCommand(
   args: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
-  const isJson = wantsJson(args)
+  const isJson = wantsJson(verb, args)
   const report: Report = {}
   let code = 1
   try {
@@ -52,15 +67,11 @@ async function dispatch(
   }
   if (verb === 'up') return up(options, terminal, report)
   if (verb === 'status') return withSession(options, terminal, (session) => showStatus(session, report))
-  if (verb === 'history') return withSession(options, terminal, (session) => showHistory(session, report))
-  if (verb === 'rollback')
-    return withSession(options, terminal, async (session) => {
-      const target = await findRollbackTarget(session)
-      report.revision = target
-      if (!options.quiet)
-        terminal.out(`Rollback to revision ${target.number} by ${target.author ?? target.who}`)
-      return deploy(session, () => planRollback(session, target), report, { rollbackTarget: target })
-    })
+  if (verb === 'rollback') return rollBack(options, terminal, report)
+  if (verb !== 'plan' && verb !== 'deploy') {
+    const named = { ...options, stack: await findStackName(options, terminal) }
+    return withSession(named, terminal, (session) => PROJECT_COMMANDS[verb](session, report))
+  }
   const source = await readSource(options, terminal)
   return withSession(options, terminal, async (session) => {
     if (verb === 'deploy') return deploy(session, () => planFiles(session, source), report)
@@ -68,4 +79,22 @@ async function dispatch(
     showPlan(session, plan, report)
     return options.exitCode && hasChanges(plan) ? 2 : 0
   })
+}
+
+async function rollBack(options: Options, terminal: Terminal, report: Report): Promise<number> {
+  const run = async (session: Session) => {
+    const target = await findRollbackTarget(session)
+    report.revision = target
+    if (!options.quiet)
+      terminal.out(`Rollback to revision ${target.number} by ${target.author ?? target.who}`)
+    return deploy(session, () => planRollback(session, target), report, { rollbackTarget: target })
+  }
+  const isNumber = options.revision === undefined && /^\d+$/.test(options.stack)
+  const project =
+    isNumber && (await findStackName({ ...options, stack: '' }, terminal).catch(() => false as const))
+  if (project === false)
+    return withSession({ ...options, stack: await findStackName(options, terminal) }, terminal, run)
+  return withSession({ ...options, stack: '', revision: options.stack }, terminal, async (session) =>
+    run(await withRevisionOperand(session, project)),
+  )
 }

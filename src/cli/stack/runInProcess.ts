@@ -1,9 +1,7 @@
 // Connects a command to the streams, signals and exit code of this process.
 import { homedir } from 'node:os'
 import { createInterface } from 'node:readline'
-import { buffer } from 'node:stream/consumers'
 import { stopWatchingParent } from '../../main/core/platform/endWithParent.mjs'
-import { abortable } from '../../shared/rpc/flowControl.ts'
 import type { StackVerb } from '../arguments.ts'
 import { runCommand } from './runCommand.ts'
 import { createPrinter, createStatusLine } from './terminal.ts'
@@ -43,7 +41,9 @@ export async function runInProcess(verb: StackVerb, args: readonly string[]): Pr
     out: createPrinter(stdout, env, showStatus),
     err,
     showStatus,
-    readStdin: () => abortable(buffer(stdin), interrupt.signal),
+    stdin,
+    stdout,
+    stderr,
     confirm: stdin.isTTY && stderr.isTTY ? confirm : null,
     interrupt: interrupt.signal,
   })

@@ -25,6 +25,7 @@ import {
 } from '../../testing/lab/vmLab.ts'
 import { runCommand } from './runCommand.ts'
 import { createPrinter } from './terminal.ts'
+import { fakeStreams } from '../../testing/stacks/fakeStreams.ts'
 
 const addresses = [1, 2, 3].map(nodeAddress)
 const target: ProbeTarget = {
@@ -72,7 +73,7 @@ describe.skipIf(!hasVm)('after swarmdeck up', { timeout: 1_200_000 }, () => {
         env: {},
         out: createPrinter({ write: (text) => (json += text) }, {}),
         err: createPrinter({ write: (text) => (log += text) }, {}),
-        readStdin: async () => Buffer.alloc(0),
+        ...fakeStreams(),
         confirm: null,
         interrupt: new AbortController().signal,
       },

@@ -64,7 +64,7 @@ export async function withSession<T>(
         if (level === 'error') terminal.err(`Warning: ${message}.`)
       },
       isOneShot: true,
-      onlyStack: options.verb === 'status' ? undefined : options.stack,
+      onlyStack: options.verb === 'status' ? undefined : options.stack || undefined,
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
     })

@@ -62,7 +62,7 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   return overall === 'healthy' ? 0 : 1
 }
 
-function formatImages(
+export function formatImages(
   running: readonly string[],
   requested: string,
   revisions: readonly StackRevision[],

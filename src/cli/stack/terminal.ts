@@ -1,4 +1,7 @@
 // The input, output and environment of a CLI command. Tests pass a fake to run commands in-process.
+import type { Readable, Writable } from 'node:stream'
+import type { ReadStream, WriteStream } from 'node:tty'
+
 export interface Line {
   readonly text: string
   readonly color?: 'red' | 'green' | 'yellow' | undefined
@@ -13,7 +16,10 @@ export interface Terminal {
   readonly err: Print
   /** Shows a line until the next output replaces it. Undefined if standard error is not a terminal. */
   readonly showStatus?: ((text: string) => void) | undefined
-  readonly readStdin: () => Promise<Uint8Array>
+  /** For data that must pass unchanged. Messages go through `out` and `err`. */
+  readonly stdin: Readable & Partial<Pick<ReadStream, 'isTTY' | 'setRawMode'>>
+  readonly stdout: Writable & Partial<Pick<WriteStream, 'isTTY' | 'columns' | 'rows'>>
+  readonly stderr: Writable
   /** Asks a yes-or-no question. Null if the terminal is not interactive. */
   readonly confirm: ((question: string) => Promise<boolean>) | null
   /** Aborts on Ctrl+C or a termination signal. */
@@ -23,7 +29,7 @@ export interface Terminal {
 const COLOR_CODES = { red: 31, green: 32, yellow: 33 }
 
 /** Strips control characters, so that labels and logs from the cluster cannot inject terminal escape codes. */
-const sanitize = (text: string): string => text.replaceAll(/\p{Cc}\[[\d;]*m|[^\P{Cc}\n\t]/gu, '')
+export const sanitize = (text: string): string => text.replaceAll(/\p{Cc}\[[\d;]*m|[^\P{Cc}\n\t]/gu, '')
 
 /** Returns `Terminal.showStatus`. An empty text erases the line. */
 export function createStatusLine(
@@ -56,4 +62,15 @@ export function createPrinter(
       stream.write(hasColor && color ? `\u001B[${COLOR_CODES[color]}m${safe}\u001B[0m\n` : `${safe}\n`)
     }
   }
+}
+
+/** Aligns the columns. */
+export function formatTable(rows: ReadonlyArray<readonly string[]>): string[] {
+  const widths = rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0))) ?? []
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('   ')
+      .trimEnd(),
+  )
 }

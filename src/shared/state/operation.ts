@@ -93,6 +93,8 @@ export const actionPreview = z.object({
   rebuildOffers: z
     .object({ dropConstraints: z.array(z.string()), useCurrentImages: z.array(z.string()) })
     .optional(),
+  /** For `stack.remove`, the rotated secrets and the variables whose values exist nowhere else. */
+  lostValues: z.array(z.string()).optional(),
   /** For `service.move`, if there is data to copy. */
   copy: copyEstimate.optional(),
   advice: z.array(advice).optional(),

@@ -6,6 +6,7 @@ import { onTestFinished } from 'vitest'
 import { parseCommand } from '../../cli/arguments.ts'
 import { runCommand } from '../../cli/stack/runCommand.ts'
 import { createPrinter, type Terminal } from '../../cli/stack/terminal.ts'
+import { fakeStreams } from './fakeStreams.ts'
 
 export type Files = Readonly<Record<string, string>>
 
@@ -33,22 +34,16 @@ export function createProjectFolder(name: string, files: Files, defaults: Partia
       const command = parseCommand(line.split(' '))
       if (command.kind !== 'stack') throw new Error(`Not a stack command: ${line}`)
       const output = { out: '', err: '' }
-      const printer = (stream: 'out' | 'err') =>
-        createPrinter(
-          {
-            write: (text) => {
-              output[stream] += text
-              onOutput?.(text)
-            },
-          },
-          {},
-        )
+      const streams = fakeStreams('', (stream, bytes) => {
+        output[stream] += bytes.toString()
+        onOutput?.(bytes.toString())
+      })
       const code = await runCommand(command.verb, command.args, {
         homeDir: parent,
         cwd: folder,
-        out: printer('out'),
-        err: printer('err'),
-        readStdin: async () => new Uint8Array(),
+        out: createPrinter(streams.stdout, {}),
+        err: createPrinter(streams.stderr, {}),
+        ...streams,
         confirm: null,
         interrupt: new AbortController().signal,
         ...defaults,

@@ -6,6 +6,7 @@ import { onTestFinished } from 'vitest'
 import { parseCommand } from '../../cli/arguments.ts'
 import { runCommand } from '../../cli/stack/runCommand.ts'
 import { createPrinter, type Terminal } from '../../cli/stack/terminal.ts'
+import { fakeStreams } from './fakeStreams.ts'
 
 export function testPipeline(address: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-pipeline-'))
@@ -30,7 +31,7 @@ export function testPipeline(address: string) {
       cwd: folder,
       out: print,
       err: print,
-      readStdin: async () => Buffer.alloc(0),
+      ...fakeStreams(),
       confirm: null,
       interrupt: new AbortController().signal,
       env: { CI: 'true', DOCKER_HOST: address, ...env },

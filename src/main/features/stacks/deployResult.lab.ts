@@ -11,6 +11,7 @@ import { getKeyFingerprint } from '../../../testing/docker/sshServerFixture.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
 import { startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../../server/webServer.ts'
+import { fakeStreams } from '../../../testing/stacks/fakeStreams.ts'
 
 const image = (name: string): string => `registry.lab:5000/${name}`
 /** `expect.poll` needs the current test, which is ambiguous in concurrent tests. */
@@ -81,7 +82,7 @@ describe.skipIf(!hasLab)('the result of a deploy', { timeout: 400_000 }, () => {
       cwd: home,
       out: print,
       err: print,
-      readStdin: async () => Buffer.from(JSON.stringify({ services })),
+      ...fakeStreams(JSON.stringify({ services })),
       confirm: null,
       interrupt: new AbortController().signal,
     })

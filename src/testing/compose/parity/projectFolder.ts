@@ -7,6 +7,7 @@ import { readProject } from '../../../cli/stack/readProject.ts'
 import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { translateProject } from '../../../main/features/stacks/files/translateProject.ts'
 import { OVERRIDE_CHOICE } from '../../../shared/compose/projectRecord.ts'
+import { fakeStreams } from '../../stacks/fakeStreams.ts'
 
 /** Replaces a command's `root` in all paths. */
 export const FOLDER_PLACEHOLDER = '/project'
@@ -67,7 +68,7 @@ export async function loadProject({ root, folder, args, env }: Command) {
     cwd: folder,
     out: () => {},
     err: () => {},
-    readStdin: () => Promise.resolve(new Uint8Array()),
+    ...fakeStreams(),
     confirm: null,
     interrupt: new AbortController().signal,
   })

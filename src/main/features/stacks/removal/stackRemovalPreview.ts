@@ -2,6 +2,7 @@ import type { ActionPreview } from '../../../../shared/state/operation.ts'
 import { type ActionOf, commandLine } from '../../../../shared/actions/index.ts'
 import { isInSwarmRegistry, registryStack } from '../../../../shared/apps/swarmRegistry.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { versionOfLabel } from '../../secrets/index.ts'
 import { publishedPorts } from '../../services/index.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
@@ -128,6 +129,10 @@ export async function stackRemovalPreview(
         `${action.volumes.length === 0 ? 'Volumes' : 'All other volumes'} and their data will stay on the nodes.`,
       ),
       consequence('ok', 'Images and external resources (networks, secrets and configs) will be kept.'),
+    ],
+    lostValues: [
+      ...secrets.flatMap(({ name, labels }) => (versionOfLabel in labels ? name : [])),
+      ...unsaved,
     ],
     commands: commandLine(action),
     confirm: `Remove ${stack}`,

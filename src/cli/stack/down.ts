@@ -1,0 +1,89 @@
+// Removes a stack, and asks first if that loses data.
+import { AppError } from '../../shared/errors.ts'
+import type { VolumeInventory } from '../../shared/model/data/volume.ts'
+import { joinNames } from '../../shared/text/strings.ts'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import type { Session } from './session.ts'
+import { withStatus } from './withStatus.ts'
+
+/** Returns the exit code. */
+export async function down(session: Session): Promise<number> {
+  const { client, connectionId, options, terminal, startDeadline } = session
+  const { stack } = options
+  const stacks = await client.stacks.list({ connectionId }, { signal: startDeadline() })
+  const { volumes, kept, unread } = await findVolumes(session)
+  const exists = stacks.some(({ name }) => name === stack)
+  if (!exists && volumes.length === 0) terminal.err(`There is no stack ${stack} on ${session.address}.`)
+  else {
+    const action = exists
+      ? ({ kind: 'stack.remove', stack, volumes } as const)
+      : ({ kind: 'volume.remove', volumes } as const)
+    const preview = await client.actions.preview({ connectionId, action }, { signal: startDeadline() })
+    terminal.out(
+      `${stack} on ${session.address}`,
+      ...preview.consequences.map(({ tone, text, detail }) => ({
+        text: `  ${text} ${detail}`.trimEnd(),
+        color: tone === 'bad' ? ('red' as const) : undefined,
+      })),
+    )
+    if (options.dryRun) return 0
+    await confirmLoss(session, [...new Set(volumes.map(({ name }) => name)), ...(preview.lostValues ?? [])])
+    let operation = await client.actions.run({ connectionId, action })
+    const wait = async () => {
+      for await (const { operations } of client.actions.watch(undefined, { signal: startDeadline() })) {
+        operation = operations.find(({ id }) => id === operation.id) ?? operation
+        if (operation.state !== 'running') return
+      }
+    }
+    await withStatus(session, () => operation.detail || 'Removing', wait()).catch(() => {})
+    if (operation.state !== 'converged')
+      throw operation.error === null
+        ? new AppError('operation.failed', `The removal of ${stack} did not finish.`, {
+            hint: 'Run the command again.',
+          })
+        : AppError.fromData(operation.error)
+    terminal.out({ text: `${operation.detail}.`, color: 'green' })
+  }
+  if (kept.length > 0)
+    terminal.err(`Kept ${joinNames(kept, 8)}, which the stack did not create or which others use.`)
+  if (unread.length === 0) return 0
+  throw new AppError(
+    'link.lost',
+    `The volumes on ${joinNames(unread, 8)} could not be listed, so they remain.`,
+    {
+      hint: 'Add those nodes to ~/.ssh/known_hosts, or bring them back, and run the command again.',
+    },
+  )
+}
+
+/** As with Compose, an external volume stays. Docker labels a volume only when it creates it for the stack. */
+async function findVolumes({ client, connectionId, options, startDeadline }: Session) {
+  const { stack } = options
+  let inventory: VolumeInventory | undefined
+  if (options.volumes)
+    for await (inventory of client.volumes.read({ connectionId }, { signal: startDeadline() }))
+      if (inventory.ended) break
+  const copies = (inventory?.volumes ?? []).flatMap(({ name, on, services }) =>
+    on.flatMap(({ nodeId: node, labels }) => {
+      const isCreated = labels[STACK_LABEL] === stack
+      if (!isCreated && services.every((each) => each.stack !== stack)) return []
+      return { node, name, isOwn: isCreated && services.every((each) => each.stack === stack) }
+    }),
+  )
+  return {
+    volumes: copies.flatMap(({ isOwn, ...volume }) => (isOwn ? volume : [])),
+    kept: [...new Set(copies.flatMap(({ isOwn, name }) => (isOwn ? [] : name)))],
+    unread: inventory?.nodes.flatMap(({ state, hostname }) => (state === 'read' ? [] : hostname)) ?? [],
+  }
+}
+
+async function confirmLoss({ options, terminal }: Session, lost: readonly string[]): Promise<void> {
+  const names = joinNames(lost, 8)
+  const isAsked = lost.length > 0 && !options.yes
+  if (isAsked && terminal.confirm === null)
+    throw new AppError('data.atRisk', `This would permanently delete ${names}, so nothing was changed.`, {
+      hint: 'To delete them, pass --yes.',
+    })
+  if ((isAsked && !(await terminal.confirm?.(`Permanently delete ${names}?`))) || terminal.interrupt.aborted)
+    throw new AppError('cancelled', 'The removal was canceled.', { hint: 'Nothing was changed.' })
+}

@@ -1,0 +1,58 @@
+// Lists a stack's services with their state, nodes, version and addresses.
+import { isDatabasePort } from '../../shared/databases/databasePorts.ts'
+import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
+import { publishedPortUrl } from '../../shared/network/publishedPortUrl.ts'
+import { findRoutes } from '../../shared/network/siteCheckUrls.ts'
+import { findServices, toShortName } from './findServices.ts'
+import type { Report } from './report.ts'
+import type { Session } from './session.ts'
+import { formatImages } from './status.ts'
+import { formatTable } from './terminal.ts'
+
+/** Returns the exit code, which is 0 also if a service is down. */
+export async function listServices(session: Session, report: Report): Promise<number> {
+  const { client, connectionId, options, terminal } = session
+  const { stack } = options
+  const services = await findServices(session)
+  const call = { signal: session.startDeadline() }
+  const [allNodes, revisions] = await Promise.all([
+    client.nodes.list({ connectionId }, call),
+    client.stacks.revisions({ connectionId, stack }, call),
+  ])
+  report.services = await Promise.all(
+    services.map(async (service) => {
+      const { id, name, image, health, running, desired, nextRunAt, ports } = service
+      const tasks = (await client.services.tasks({ connectionId, service: id }, call)).filter(
+        ({ phase }) => phase === 'running',
+      )
+      const runsOn = new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))
+      const published = ports.map((port) => {
+        const url = isDatabasePort(service, port.target) ? null : publishedPortUrl(port, allNodes, runsOn)
+        return url?.url ?? `${port.published ?? ''}->${port.target}/${port.protocol}`
+      })
+      return {
+        ...{ name, image, health, running, desired, nextRunAt },
+        runningImages: [...new Set(tasks.map((task) => task.image))],
+        nodes: allNodes.flatMap((node) => (runsOn.has(node.id) ? node.hostname : [])),
+        addresses: [...new Set([...findRoutes(service).map(({ url }) => url), ...published])],
+      }
+    }),
+  )
+  const rows = report.services.map(({ name, image, nodes = [], addresses = [], ...each }) => [
+    toShortName(name, stack),
+    each.health === 'complete'
+      ? 'completed'
+      : isBetweenRuns(each)
+        ? 'waiting'
+        : `${each.health === 'degraded' && each.running === 0 ? 'down' : each.health.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`)} ${each.running}/${each.desired}`,
+    nodes.join(', ') || '-',
+    formatImages(each.runningImages, image, revisions),
+    addresses.join(', '),
+  ])
+  terminal.out(
+    ...(options.namesOnly
+      ? rows.map(([name = '']) => name)
+      : formatTable([['SERVICE', 'STATE', 'NODE', 'VERSION', 'ADDRESS'], ...rows])),
+  )
+  return 0
+}
