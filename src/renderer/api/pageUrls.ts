@@ -69,8 +69,8 @@ export const address = {
    */
   newestPlan: (connectionId: string, stack: string, shouldPrune = false) =>
     `${clusterPath(connectionId, 'stacks', stack, 'edit')}?step=plan&files=newest${shouldPrune ? '&prune=yes' : ''}`,
-  /** The plan for the current files in the folder of a Compose project. */
-  folderPlan: (connectionId: string, stack: string) =>
+  /** The plan for the stack's folder or branch as it is now. If it has neither, the plan for its saved files. */
+  deployPlan: (connectionId: string, stack: string) =>
     `${clusterPath(connectionId, 'stacks', stack, 'edit')}?step=plan&files=project`,
   /** The form for a stack's repository, branch and path. */
   changeStackSource: (connectionId: string, stack: string) =>

@@ -37,6 +37,9 @@ const projectBuild = z.object({
 })
 export type ProjectBuild = z.infer<typeof projectBuild>
 
+export const describeContext = (context: string): string =>
+  /^\.\/?$/.test(context) ? 'the project’s folder' : context
+
 const position = z.coerce.number()
 
 /** Something that the translation left out or refused. The loader reports errors, and the plan shows the rest. */
@@ -124,6 +127,9 @@ export function readProjectRecord({
   if (recentRecords.size > MAX_RECENT_RECORDS) recentRecords.delete(oldest)
   return recentRecords.get(file.text) ?? null
 }
+
+export const getProjectFolder = (source: StackSource): string | undefined =>
+  readProjectRecord(source)?.origin === 'folder' ? source.origin?.folder : undefined
 
 function parseRecord(text: string): ProjectRecord | null {
   const { root } = new YamlFile('', text)

@@ -97,6 +97,8 @@ export const appsContract = {
       ...repositoryCommit.shape,
       files: z.number().int(),
       bytes: z.number(),
+      /** The name of a Compose file next to the app. */
+      compose: z.string().optional(),
     }),
     { clusters: 'none', needs: ({ url }) => ({ sources: toSources('repository', url) }) },
   ),

@@ -152,6 +152,8 @@ export const stacksContract = {
       ...domainOptions.shape,
       /** If true, the plan's `builds` lists all images of a project, to be built from fresh base images. */
       rebuild: z.boolean().optional(),
+      /** The files of a folder's project before the user edited them. A later plan warns if it undoes the edits. */
+      unedited: stackSource.shape.files.optional(),
       /** The Compose project that the deploy takes down first. Requires an admin. */
       replacedProject: projectOnNode.optional(),
       /**

@@ -74,6 +74,7 @@ export const ruleProblem = z.object({
       'jobStalled', // No task of the job can start.
       'serviceMissing', // A load rule's service was removed. Other rules fail their next run instead.
       'serviceUnsettled', // Not all tasks of a load rule's service are running.
+      'stackMissing', // An auto-deploy rule's stack was removed.
       'alertRuleMissing',
       'noCapacity',
       'staleData', // A load rule has no current metrics.

@@ -5,7 +5,8 @@ import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App } from '../../../shared/model/apps/app.ts'
 import type { CheckApp } from '../siteChecks/index.ts'
-import { inspectSource, detectAppInContext } from './build/inspectSource.ts'
+import { composeNames } from './build/detectApp.ts'
+import { inspectSource, detectAppInContext, folderOf } from './build/inspectSource.ts'
 import { countErrorLines } from './canary/countErrorLines.ts'
 import type { CommitWatch } from './autoDeploy/watchCommits.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
@@ -101,7 +102,8 @@ export function appsHandlers({
     look: async ({ url, ref, path, ...overrides }, { signal }) => {
       const { context, ...found } = await inspectSource({ url, ref, path }, overrides, git, signal)
       const { files, bytes } = context
-      return { ...found, context: contexts.add(context), files, bytes }
+      const compose = composeNames.find((name) => folderOf(context).paths.has(name))
+      return { ...found, context: contexts.add(context), files, bytes, compose }
     },
     plan: ({ context, ...overrides }) => detectAppInContext(contexts.get(context), overrides),
   }

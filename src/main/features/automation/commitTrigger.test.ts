@@ -1,7 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { isFailure } from '../alerts/workCheck.ts'
+import type { AutomationDeps } from './deps.ts'
+import { checkRule } from './ruleChecks.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackBranchStatus } from '../stacks/autoDeploy/branchChanges.ts'
+import { stub } from '../../../testing/stub.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
 
 const MINUTE_MS = 60_000
@@ -56,6 +59,17 @@ const inOneSecond = (): string => new Date(Date.now() + 1000).toISOString()
 const outcomes = (): string[] => ruleStore.runs('c1', 10).map(({ outcome }) => outcome)
 const blocked = new AppError('stack.blocked', 'It would remove shop_worker.')
 const unresolved = new AppError('image.unresolved', 'The registry is unreachable.')
+
+it('is blocked, without an alert, while its stack is removed', async () => {
+  stack = 'removed'
+  await check(matches('1'))
+  expect(ruleStore.find(id)?.rule.problem).toMatchObject({ code: 'stackMissing' })
+  await check(matches('1'), 120)
+  expect(checkRule(stub<AutomationDeps>({ ruleStore }), ruleStore.find(id)!.rule, Infinity)).toEqual([])
+  stack = 'repaired'
+  await check(matches('1'))
+  expect(ruleStore.find(id)?.rule.problem).toBeNull()
+})
 
 it('deploys a commit again after a force push resets the branch to it', async () => {
   await check(matches('1'))

@@ -32,7 +32,7 @@ export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedSt
 
 /** Starts a deploy if the branch's files differ from the deployed files. */
 async function checkCommits(
-  { ruleStore, commits, isStackStopped, hasDeployRecovered }: AutomationDeps,
+  { ruleStore, commits, hasStack, isStackStopped, hasDeployRecovered }: AutomationDeps,
   runner: Runner,
   { id, connectionId }: AutomationRule,
   stack: string,
@@ -44,7 +44,10 @@ async function checkCommits(
   })
   // The rule may have changed while the repository was read.
   const rule = ruleStore.find(id)?.rule
-  if (rule?.on !== true || branchState === null) return
+  if (rule?.on !== true) return
+  if (hasStack(connectionId, stack) === false)
+    return runner.setProblem(rule, { code: 'stackMissing', text: `The stack ${stack} was removed` })
+  if (branchState === null) return
   if (typeof branchState === 'string')
     return runner.setProblem(rule, { code: 'repository', text: branchState })
   runner.setProblem(rule, null)

@@ -41,6 +41,7 @@ export function checkRule(
     const exists = hasStack(rule.connectionId, action.stack)
     if (exists !== true) return exists === null ? [{ about, state: 'unknown' }] : []
   }
+  if (problem?.code === 'stackMissing') return []
   if (other !== undefined) return [{ ...describeFailure(rule, other, true), evidence: run?.evidence }]
   if (problem === null || problem.code === 'backupRetry')
     return on && backup === undefined ? [{ about, state: 'ok' }] : []

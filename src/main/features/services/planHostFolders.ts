@@ -35,6 +35,8 @@ export interface HostFolderContext extends Pick<ActionTools, 'nodeHost'> {
   readonly mayCreate: boolean
   /** The names of the services whose first deploy has just failed. */
   readonly retried?: ReadonlySet<string>
+  /** Paths that are known to exist on every node. */
+  readonly existing?: readonly string[]
 }
 
 export interface HostFolderPlan {
@@ -66,7 +68,9 @@ export async function planHostFolders(
   services: readonly ProposedService[],
   context: HostFolderContext,
 ): Promise<HostFolderPlan> {
-  const mounts = services.flatMap((service) => listUnprovenMounts(service, context.state))
+  const mounts = services
+    .flatMap((service) => listUnprovenMounts(service, context.state))
+    .filter(({ path }) => !context.existing?.includes(path))
   const read = createReader(mounts, context)
   const results = (await Promise.all(mounts.map((mount) => planMount(mount, read, context)))).flat()
   const folders = new Map<string, NewHostFolder>()

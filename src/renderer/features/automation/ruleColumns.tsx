@@ -124,7 +124,11 @@ export const ruleColumns = (alerts: readonly AlertRule[], host: ClusterHost): re
       const { on, when, nextAt, last } = rule
       if (on && last?.outcome === 'failed' && when.kind !== 'load') return <RunAgain rule={rule} />
       if (nextAt !== null) return <NextTime at={nextAt} rule={rule} />
-      return on && when.kind !== 'schedule' ? NEXT_RUN_LABELS[when.kind] : <Dash label="no time is set" />
+      return on && when.kind !== 'schedule' && rule.problem?.code !== 'stackMissing' ? (
+        NEXT_RUN_LABELS[when.kind]
+      ) : (
+        <Dash label="no time is set" />
+      )
     },
   },
   {

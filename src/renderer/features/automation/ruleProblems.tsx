@@ -21,6 +21,7 @@ const PROBLEM_HINTS: Partial<Record<RuleProblem['code'], string>> = {
   jobStalled: 'Check the job’s tasks and the nodes that are eligible to run them.',
   serviceMissing: 'Edit the rule and choose another service, or remove the rule.',
   serviceUnsettled: 'The rule will resume when the service’s tasks are running.',
+  stackMissing: 'Deploy the stack again, or remove the rule.',
   alertRuleMissing: 'Edit the rule and choose another alert.',
   noCapacity: 'Add a node, or lower the service’s resource reservations.',
   staleData: 'The rule will make no changes until current data is available.',

@@ -69,7 +69,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
   if (connection.endpoint.kind === 'local' && compose.data === undefined && list.length === 0) return null
   return (
     <Panel
-      title="Compose projects"
+      title="Managed by Compose"
       count={
         compose.data === undefined
           ? list.length || ''

@@ -1,5 +1,5 @@
-import { fireEvent, screen, waitFor } from '@testing-library/react'
-import { Route, Routes } from 'react-router'
+import { act, fireEvent, screen, waitFor } from '@testing-library/react'
+import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { UNCHECKED_FIRST_VISIT, type TemplateEntry } from '../../../shared/model/apps/template.ts'
@@ -11,6 +11,8 @@ import { DeployPage } from './DeployPage.tsx'
 
 const type = (value: string) =>
   fireEvent.change(screen.getByLabelText('Search or paste'), { target: { value } })
+const noCompose = (choices: string[]) =>
+  new AppError('input.invalid', 'No Compose file.', { details: { choices } })
 const pressEnter = () => fireEvent.keyDown(screen.getByLabelText('Search or paste'), { key: 'Enter' })
 
 it('limits the cards of a large catalog, but searches all of it, without sending the text anywhere', async () => {
@@ -65,16 +67,61 @@ it('takes a repository back from the app form without putting it in a URL', asyn
       <Route path="/c/c1/apps/+new" element={<NewAppPage />} />
       <Route path="*" element={<DeployPage />} />
     </Routes>,
-    { answers: { 'apps.look': () => Promise.reject(isStack) } },
+    {
+      answers: {
+        'apps.look': () => Promise.reject(isStack),
+        'stacks.readGit': () => Promise.reject(noCompose([])),
+      },
+    },
   )
   type('https://t0ken@git.test/acme/shop.git')
   pressEnter()
-  fireEvent.click(await screen.findByText('Read repository'))
-  const link = await screen.findByRole('link', { name: 'Open as stack' })
+  const link = await screen.findByRole('link', { name: 'Deploy the project instead' }, { timeout: 5000 })
   expect(link.getAttribute('href')).not.toContain('t0ken')
   fireEvent.click(link)
-  await screen.findByText('Stack file in Git')
+  await screen.findByRole('form', { name: 'Git repository' })
   expect(screen.getByLabelText('Repository')).toHaveValue('https://t0ken@git.test/acme/shop.git')
+})
+
+it.each([
+  ['/srv/shop', [], null, true],
+  ['https://git.test/shop.git', [], null, true],
+  ['/srv/shop', ['a.yml', 'b.yml'], null, false],
+  ['https://git.test/shop.git', ['deploy/a.yml'], null, false],
+  ['https://git.test/shop.git', [], ['shop'], false],
+])(
+  'decides whether %s with the Compose files %j is an app for the scope %j',
+  async (url, files, stacks, isApp) => {
+    const read = () => Promise.reject(noCompose(files))
+    renderCluster(
+      <Routes>
+        <Route path="/c/c1/apps/+new" element={<NewAppPage />} />
+        <Route path="*" element={<DeployPage />} />
+      </Routes>,
+      {
+        snapshot: { connection: connection(stacks ? { stacks } : {}) },
+        answers: { 'stacks.readFolder': read, 'stacks.readGit': read },
+      },
+    )
+    // The token's scope loads after the first render.
+    await act(() => new Promise((resolve) => setTimeout(resolve)))
+    type(url)
+    pressEnter()
+    await screen.findByText(isApp ? 'New app' : /No Compose file/)
+    if (isApp)
+      await waitFor(() => expect(screen.getByRole('textbox', { name: 'Repository' })).toHaveValue(url))
+  },
+)
+
+it('does not clone the repository of a link until the user asks', async () => {
+  const view = renderCluster(
+    <Routes>
+      <Route path="/c/c1/deploy" element={<DeployPage />} />
+      <Route path="*" element={<Navigate to="/c/c1/deploy?url=https://git.test/shop.git" />} />
+    </Routes>,
+  )
+  await screen.findByText('Read repository')
+  expect(view.inputsOf('stacks.readGit')).toEqual([])
 })
 
 it('refuses an oversized paste before it enters the field', () => {

@@ -3,15 +3,25 @@
 import { Button, Loader } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useRef, useState, type DragEvent, type KeyboardEvent } from 'react'
+import {
+  useEffect,
+  useEffectEvent,
+  useMemo,
+  useRef,
+  useState,
+  type DragEvent,
+  type KeyboardEvent,
+} from 'react'
 import { Link, useSearchParams } from 'react-router'
 import { MAX_FILE_CHARS } from '../../../shared/text/sizeLimits.ts'
+import { isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
 import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { address } from '../../api/pageUrls.ts'
 import { templatesQuery } from '../../api/queries.ts'
+import { useStackScope } from '../../api/useStackScope.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { findImageLogo } from '../../ui/logo/logos.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
@@ -27,7 +37,6 @@ import { TemplatePane } from '../stacks/templates/TemplatePane.tsx'
 import { recognizeInput } from './recognizeInput.ts'
 import { matchesName, searchTemplates } from './searchTemplates.ts'
 import { SourceCards } from './SourceCards.tsx'
-import { suggestGitName } from './suggestName.ts'
 import { TemplateGallery } from './TemplateGallery.tsx'
 import { useDeployForms } from './useDeployForms.ts'
 import classes from './Deploy.module.css'
@@ -46,11 +55,17 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
   const [{ value: draft }] = useDraft(stackDraftKey(connectionId, null))
   const [search, setSearch] = useSearchParams()
   const [text, setText] = useState('')
-  const [gitStack, setGitStack] = useState(() => {
+  const [appSource] = useState(() => {
     const subject = search.get('app')
-    if (subject === null) return readLinkedRepository(search)
-    return drafts.open<AppDraft>({ connectionId, form: 'app', subject }).get().value?.source ?? null
+    return subject === null
+      ? undefined
+      : drafts.open<AppDraft>({ connectionId, form: 'app', subject }).get().value?.source
   })
+  const appFolder = appSource && toLocalFolder(appSource)
+  const [gitStack, setGitStack] = useState(appFolder ? null : (appSource ?? readLinkedRepository(search)))
+  const openAppFolder = useEffectEvent(() => appFolder && forms.openFiles(appFolder))
+  useEffect(() => void openAppFolder(), [])
+  const canCreateApp = useStackScope() === null
   // Each template has its own form values, so that no input is lost when the user switches templates.
   const [templateForms, setTemplateForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const [isDragOver, setDragOver] = useState(false)
@@ -157,17 +172,14 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
           {forms.reading.error !== null && <ErrorNotice error={errorData(forms.reading.error)} />}
           {gitStack !== null && (
             <RepositoryForm
-              title="Stack file in Git"
+              key={gitStack.url}
+              title="Git repository"
               submitLabel="Read repository"
               initial={gitStack}
-              onSubmit={async (location) => {
-                const read = await forms.toDraft(
-                  await client.stacks.readGit(location),
-                  suggestGitName(location),
-                )
-                // A clone can take long, and the user may have left the page.
-                if (page.current !== null) await forms.openStack(read)
-              }}
+              // A link must not start a clone.
+              submitsAtOnce={gitStack.url !== '' && !search.has('url')}
+              onSubmit={forms.openRepository}
+              onApp={canCreateApp ? forms.openApp : undefined}
             />
           )}
           {data !== undefined ? (
@@ -201,6 +213,9 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
     </div>
   )
 }
+
+const toLocalFolder = ({ url, ref, path }: GitLocation): string | undefined =>
+  isAbsoluteLocalPath(url) && ref === '' && !/\.git\/?$/.test(url) ? `${url}/${path}` : undefined
 
 function readLinkedRepository(search: URLSearchParams): GitLocation | null {
   const url = search.get('url')

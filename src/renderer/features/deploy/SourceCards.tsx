@@ -1,6 +1,5 @@
 // The cards below the field: the ways to deploy its text, or all ways if it is empty.
-import { Menu } from '@mantine/core'
-import { IconBox, IconCode, IconFileCode, IconGitPullRequest, IconTerminal2 } from '@tabler/icons-react'
+import { IconBox, IconFileCode, IconFolderOpen, IconGitPullRequest, IconTerminal2 } from '@tabler/icons-react'
 import { assertNever } from '../../../shared/errors.ts'
 import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -8,7 +7,7 @@ import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { isYaml, sourceOf, starterComposeFile } from '../codeEditor/sourceEdits.ts'
 import { CardButton } from './Card.tsx'
-import { OpenFilesMenu } from './OpenFilesMenu.tsx'
+import { ChooseFilesButton, FolderCard } from './FilePickers.tsx'
 import type { DeployInput } from './recognizeInput.ts'
 import type { DeployForms } from './useDeployForms.ts'
 import classes from './Deploy.module.css'
@@ -23,27 +22,14 @@ interface SourceCardsProps {
 export function SourceCards({ input, isImageDefault, forms, onGitStack }: SourceCardsProps) {
   const clusterBlock = useDisabledReason('cluster')
   const adminBlock = useGlobalRoleBlock()
-  const renderGitCards = (location: GitLocation, hasDefault: boolean) => (
-    <>
-      {!isYaml(location.path) && (
-        <DisabledReason reason={clusterBlock}>
-          <CardButton
-            icon={<IconCode />}
-            name="Source code"
-            description="Build it and run it as an app"
-            isDefault={hasDefault && clusterBlock === null}
-            onClick={() => forms.openApp(location)}
-          />
-        </DisabledReason>
-      )}
-      <CardButton
-        icon={<IconGitPullRequest />}
-        name="Stack file in Git"
-        description="Deploy the repository’s Compose file"
-        isDefault={hasDefault && (isYaml(location.path) || clusterBlock !== null)}
-        onClick={() => onGitStack(location)}
-      />
-    </>
+  const renderGitCard = (location: GitLocation, isDefault = false) => (
+    <CardButton
+      icon={<IconGitPullRequest />}
+      name="Git repository"
+      description="Its Compose project, or its code as an app"
+      isDefault={isDefault}
+      onClick={() => onGitStack(location)}
+    />
   )
   switch (input.kind) {
     case 'empty':
@@ -52,34 +38,19 @@ export function SourceCards({ input, isImageDefault, forms, onGitStack }: Source
       const image = input.kind === 'image' ? input.image : undefined
       return (
         <>
+          <FolderCard onOpen={forms.openFiles} />
+          {renderGitCard({ url: '', ref: '', path: '' })}
           <div className={classes.withMenu}>
             <CardButton
               icon={<IconFileCode />}
               name="Compose file"
-              description="Write one, or drop a file or folder here"
+              description="Write one, or drop it here"
               onClick={() =>
                 void forms.openStack({ name: '', source: sourceOf(starterComposeFile), isUnedited: true })
               }
             />
-            <OpenFilesMenu onOpen={forms.openFiles} />
+            <ChooseFilesButton onOpen={forms.openFiles} />
           </div>
-          <Menu width="target" returnFocus={false}>
-            <Menu.Target>
-              <CardButton
-                icon={<IconGitPullRequest />}
-                name="Git repository"
-                description="Source code, or a stack file in Git"
-              />
-            </Menu.Target>
-            <Menu.Dropdown>
-              <DisabledReason reason={clusterBlock}>
-                <Menu.Item onClick={() => forms.openApp()}>Source code</Menu.Item>
-              </DisabledReason>
-              <Menu.Item onClick={() => onGitStack({ url: '', ref: '', path: '' })}>
-                Stack file in Git
-              </Menu.Item>
-            </Menu.Dropdown>
-          </Menu>
           <DisabledReason reason={clusterBlock}>
             <CardButton
               icon={<IconBox />}
@@ -110,20 +81,20 @@ export function SourceCards({ input, isImageDefault, forms, onGitStack }: Source
       )
     }
     case 'git':
-      return renderGitCards(input.location, true)
+      return renderGitCard(input.location, true)
     case 'path':
       return (
         <>
           <DisabledReason reason={adminBlock}>
             <CardButton
-              icon={<IconFileCode />}
-              name="Compose file"
+              icon={isYaml(input.path) ? <IconFileCode /> : <IconFolderOpen />}
+              name={isYaml(input.path) ? 'Compose file' : 'Folder'}
               description="On the computer that runs Swarmdeck"
               isDefault={adminBlock === null}
               onClick={() => forms.openFiles(input.path)}
             />
           </DisabledReason>
-          {!isYaml(input.path) && renderGitCards({ url: input.path, ref: '', path: '' }, false)}
+          {!isYaml(input.path) && renderGitCard({ url: input.path, ref: '', path: '' })}
         </>
       )
     case 'invalid':

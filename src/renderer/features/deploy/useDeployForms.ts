@@ -5,6 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { GitLocation, StackSource } from '../../../shared/model/swarm/stack.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStackScope } from '../../api/useStackScope.ts'
 import type { AppDraft } from '../apps/new/NewAppPage.tsx'
@@ -13,7 +14,8 @@ import { emptyForm, type FormValues } from '../services/form/formValues.ts'
 import { stackDraftKey, startDraft, type StackDraft } from '../stackDrafts/stackDraft.ts'
 import { isComposeProject, translateDraft } from '../stackDrafts/translateDraft.ts'
 import { readFiles, sourceOfFiles, type Selection } from '../stacks/editor/readFiles.ts'
-import { suggestName, suggestServiceName } from './suggestName.ts'
+import { listComposeChoices } from '../stacks/editor/RepositoryForm.tsx'
+import { suggestGitName, suggestName, suggestServiceName } from './suggestName.ts'
 
 export type DeployForms = ReturnType<typeof useDeployForms>
 
@@ -47,10 +49,28 @@ export function useDeployForms() {
     // The translation contains the stack's name, and uses the choices stored under that name.
     return projectName === draft.name ? translated : translate(toStackName(projectName))
   }
-  const readChoice = async (chosen: FileChoice): Promise<StackDraft | null> => {
+  const openApp = (source: GitLocation) => {
+    const draft = drafts.open<AppDraft>({ connectionId, form: 'app', subject: '' })
+    void prefillDraft(draft, { source, edits: {} }, () => void navigate(address.newApp(connectionId)))
+  }
+  /** Without a Compose file, the source is returned, to be opened as an app. */
+  const readOrigin = async (read: Promise<StackSource>, location: GitLocation, name: string) => {
+    const source = await read.catch((error: unknown) => {
+      if (allowedStacks === null && listComposeChoices(errorData(error))?.length === 0) return null
+      throw error
+    })
+    return source === null ? location : toDraft(source, name)
+  }
+  const openFound = (found: StackDraft | GitLocation) =>
+    'url' in found ? openApp(found) : void openStack(found)
+  const readChoice = async (chosen: FileChoice): Promise<StackDraft | GitLocation | null> => {
     if (chosen === null) return null
     if (typeof chosen === 'string')
-      return toDraft(await client.stacks.readFolder({ path: chosen }), suggestName(chosen))
+      return readOrigin(
+        client.stacks.readFolder({ path: chosen }),
+        { url: chosen, ref: '', path: '' },
+        suggestName(chosen),
+      )
     const source = sourceOfFiles(await readFiles(chosen.files))
     if (source === null)
       throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
@@ -58,16 +78,21 @@ export function useDeployForms() {
       })
     return toDraft(source, chosen.folderName)
   }
-  const reading = useMutation({ mutationFn: (read: () => Promise<StackDraft | null>) => read() })
-  const open = (read: () => Promise<StackDraft | null>) =>
-    reading.mutate(read, {
-      onSuccess: (draft) => {
-        if (draft !== null) void openStack(draft)
-      },
-    })
+  const reading = useMutation({ mutationFn: (read: () => ReturnType<typeof readChoice>) => read() })
+  const open = (read: () => ReturnType<typeof readChoice>) =>
+    reading.mutate(read, { onSuccess: (found) => found && openFound(found) })
   return {
     reading,
-    toDraft,
+    openApp,
+    /** The signal keeps a slow clone from opening a page after the user has left. */
+    openRepository: async (location: GitLocation, signal: AbortSignal) => {
+      const found = await readOrigin(
+        client.stacks.readGit(location, { signal }),
+        location,
+        suggestGitName(location),
+      )
+      if (!signal.aborted) openFound(found)
+    },
     openStack,
     openFiles: (chosen: FileChoice | Promise<FileChoice>) => open(async () => readChoice(await chosen)),
     openPasted: (source: StackSource, name: string) =>
@@ -77,12 +102,6 @@ export function useDeployForms() {
       if (image === undefined) return show()
       const draft = drafts.open<FormValues>({ connectionId, form: 'service', subject: '' })
       void prefillDraft(draft, { ...emptyForm, image, name: suggestServiceName(image) }, show)
-    },
-    openApp: (source?: GitLocation) => {
-      const show = (): void => void navigate(address.newApp(connectionId))
-      if (source === undefined) return show()
-      const draft = drafts.open<AppDraft>({ connectionId, form: 'app', subject: '' })
-      void prefillDraft(draft, { source, edits: {} }, show)
     },
   }
 }

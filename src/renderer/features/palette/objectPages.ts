@@ -96,7 +96,7 @@ export const stackPages: readonly ObjectPage[] = [
     label: 'Redeploy',
     keywords: 'deploy plan build',
     isChange: true,
-    to: (id, name) => `${address.editStack(id, name)}?step=plan`,
+    to: address.deployPlan,
   },
   { ...backUp, to: address.stack, ...choose('Back up…') },
   { label: 'Restore', keywords: 'recover', to: address.stack, ...choose('Restore from a backup…') },

@@ -1,4 +1,5 @@
 // Arranges the settings of a service spec into groups for display. ServiceMounts shows the mounts separately.
+import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { isSameValue } from '../../../shared/services/serviceSettings.ts'
 import { settingKinds } from '../../../shared/services/settingKinds.ts'
@@ -44,7 +45,10 @@ export function settingGroups(
         ...containerSettings(record),
       ],
     },
-    { title: 'Environment', settings: listSetting('Variables', getContainerSpec(record)?.Env) },
+    {
+      title: 'Environment',
+      settings: listSetting('Variables', getContainerSpec(record)?.Env?.map(maskVariable)),
+    },
     { title: 'Secrets and configs', settings: secretAndConfigSettings(record) },
     { title: 'Health check', settings: [...healthSettings(record), ...inSection('healthcheck')] },
     { title: 'Placement', settings: [...placementSettings(record), ...inSection('placement')] },
@@ -177,6 +181,11 @@ const textSetting = (label: string, value: string | null | undefined): readonly 
 
 const listSetting = (label: string, value: readonly string[] | null | undefined): readonly Setting[] =>
   value === null || value === undefined || value.length === 0 ? [] : [{ label, value }]
+
+function maskVariable(variable: string): string {
+  const [name = '', ...value] = variable.split('=')
+  return mayBeSecret(name, value.join('=')) ? `${name}=••••••` : variable
+}
 
 const formatPairs = (record: Readonly<Record<string, string>> | null | undefined): readonly string[] =>
   Object.entries(record ?? {}).map(([key, value]) => `${key}=${value}`)

@@ -24,9 +24,9 @@ export async function translateDraft(
   connectionId: string,
   draft: StackDraft,
   signal?: AbortSignal,
+  choices = draft.translation?.choices ?? {},
 ): Promise<StackDraft> {
   const { translation, project } = draft
-  const choices = translation?.choices ?? {}
   const original = getOriginalSource(draft)
   const stack = stackName.safeParse(draft.name).data ?? 'stack'
   const input = { connectionId, source: original, stack, choices, project }

@@ -68,7 +68,7 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
                 size="xs"
                 variant="default"
                 aria-label={`Review and deploy ${stack}`}
-                to={`${address.editStack(connectionId, stack)}?step=plan`}
+                to={address.deployPlan(connectionId, stack)}
               >
                 Review and deploy
               </Button>

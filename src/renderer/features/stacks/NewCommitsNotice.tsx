@@ -23,7 +23,7 @@ export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps)
   const { data } = useQuery({
     queryKey: [...keys.stack(connectionId, stack), 'newCommits'],
     queryFn: ({ signal }) => client.stacks.newCommits({ connectionId, stack }, { signal }),
-    staleTime: 5 * 60_000,
+    staleTime: 15_000,
     refetchInterval: 10 * 60_000,
     retry: false,
   })

@@ -36,7 +36,7 @@ export function NodeProjects({ connectionId }: { readonly connectionId: string }
   if (projects.length === 0) return null
   return (
     <div className={classes.aside}>
-      <Panel title="Compose projects" count={projects.length} flush>
+      <Panel title="Managed by Compose" count={projects.length} flush>
         {convert.error !== null && <ErrorNotice error={errorData(convert.error)} />}
         <ul className={classes.list}>
           {projects.map((project) => (

@@ -4,27 +4,25 @@ import {
   IconCopy,
   IconFileExport,
   IconFileText,
-  IconFolderOpen,
   IconListCheck,
   IconPlayerPlay,
   IconPlayerStop,
   IconRestore,
   IconTrash,
 } from '@tabler/icons-react'
-import { useMemo } from 'react'
+import { getProjectFolder } from '../../../shared/compose/projectRecord.ts'
 import { isStackStopped, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import type { ObjectAction, ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
-import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.tsx'
 import { useRebuildDisabledReason } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { openExport } from '../services/ExportDialog.tsx'
 import { openDuplicate, useDeployTargets } from './DuplicateDialog.tsx'
-import { getProjectFolder } from '../stackDrafts/readProjectAgain.ts'
 import { useDeployedSource } from './useDeployedSource.ts'
 import type { StackRow } from './stackRows.ts'
 
@@ -37,25 +35,16 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
   const scopeReason = useStacksBlock()
   const canDeploy = useDeployTargets().length > 0
   const editor = address.editStack(connectionId, name)
-  const adminBlock = useGlobalRoleBlock()
   const source = useDeployedSource(connectionId, name)
-  const folder = useMemo(() => source && getProjectFolder(source), [source])
+  const hasOrigin = source !== undefined && (source.git ?? getProjectFolder(source)) !== undefined
   const editing: ObjectActions = [
     { label: 'Edit', group: 'change', hasButton: true, icon: IconCode, to: editor },
     {
-      label: 'Review and deploy',
+      label: hasOrigin ? 'Deploy' : 'Review and deploy',
       group: 'change',
       hasButton: true,
       icon: IconListCheck,
-      to: `${editor}?step=plan`,
-    },
-    folder !== undefined && {
-      label: 'Read folder again',
-      group: 'change',
-      hasButton: true,
-      icon: IconFolderOpen,
-      disabledReason: adminBlock,
-      to: address.folderPlan(connectionId, name),
+      to: address.deployPlan(connectionId, name),
     },
   ]
   const restore: ObjectAction = {

@@ -117,7 +117,14 @@ export const stackSource = z.object({
    * The local folder that the files came from, and the user's home folder. These paths become the variables
    * PWD and HOME. As in the Docker CLI, relative bind mounts are resolved against `folder`.
    */
-  origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
+  origin: z
+    .object({
+      folder: z.string().max(4096),
+      home: z.string().max(4096),
+      /** By service, the fields of a project that were changed in Swarmdeck since the folder was read. */
+      edits: z.record(z.string(), z.array(z.string())).optional(),
+    })
+    .optional(),
   /** By mounted path. A path without a listing has only what is in `files`. Listings are never stored. */
   listings: z.record(z.string(), mountListing).optional(),
   /** The repository and commit that the files came from. */
@@ -198,7 +205,18 @@ export type ComposeProblem = z.infer<typeof composeProblem>
 export const stackCheck = z.object({
   problems: z.array(composeProblem),
   /** These lists are empty if the files could not be loaded. */
-  services: z.array(z.object({ name: z.string(), image: z.string(), place: composeLocation.nullable() })),
+  services: z.array(
+    z.object({
+      name: z.string(),
+      image: z.string(),
+      place: composeLocation.nullable(),
+      /** The services that must start or complete first. */
+      after: z.array(z.string()).optional(),
+      runsOnce: z.boolean().optional(),
+      /** The published ports. */
+      ports: z.array(z.number()).optional(),
+    }),
+  ),
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
   secrets: z.array(z.string()),
@@ -395,6 +413,8 @@ export const storageNode = z.object({
   /** A node ID, or null if the user turned the pin off. */
   node: z.string().nullable(),
   description: z.string(),
+  /** True if the services are already pinned to the node. */
+  isKept: z.boolean().optional(),
   /** The nodes to choose from, best first. `free` is the disk space in bytes. */
   nodes: z.array(z.object({ id: z.string(), hostname: z.string(), free: z.number().nullable() })),
 })

@@ -1,5 +1,7 @@
 // Summarizes a stack's files without contacting a cluster. The summary lists problems, object names,
 // variables, profiles and missing files.
+import { AFTER_LABEL, parseStartOrder } from '../../../../shared/compose/startOrder.ts'
+import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { StackCheck } from '../../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../composeFile.ts'
 import type { LoadedFiles } from './loadFiles.ts'
@@ -40,11 +42,18 @@ function servicesOf(trees: readonly Tree[], file: ComposeFile | null): StackChec
       place: previous?.place ?? placeOf(entry.keySpan),
     })
   }
-  const mergedImages = new Map(file?.services.map((service) => [service.name, service.image]))
-  return [...servicesByName.values()].map((service) => ({
-    ...service,
-    image: mergedImages.get(service.name) ?? service.image,
-  }))
+  const merged = new Map(file?.services.map((service) => [service.name, service]))
+  return [...servicesByName.values()].map((service) => {
+    const { image = service.image, deploy, ports } = merged.get(service.name) ?? {}
+    const { [AFTER_LABEL]: after, [RUN_ONCE_LABEL]: runOnce } = deploy?.labels ?? {}
+    return {
+      ...service,
+      image,
+      ...(after && { after: parseStartOrder(after)?.map((each) => each.service) }),
+      ...(runOnce === 'true' && { runsOnce: true }),
+      ...(ports && { ports: [...new Set(ports.flatMap(({ published }) => published || []))] }),
+    }
+  })
 }
 
 const profilesOf = (trees: readonly Tree[]): string[] => [

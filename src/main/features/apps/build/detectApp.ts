@@ -16,7 +16,13 @@ import { pickHttpPort } from '../../../../shared/compose/projectDomains.ts'
 import { rust } from '../detectors/rust.ts'
 import { staticSite } from '../detectors/staticSite.ts'
 
-const composeNames = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml', 'stack.yml']
+export const composeNames = [
+  'compose.yaml',
+  'compose.yml',
+  'docker-compose.yaml',
+  'docker-compose.yml',
+  'stack.yml',
+]
 
 /** Finds the HTTP port among the Dockerfile's EXPOSE ports. */
 function findExposedPort(text: string): number | undefined {

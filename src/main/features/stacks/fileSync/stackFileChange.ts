@@ -50,6 +50,7 @@ import type { RevisionDocument, StoredRevision } from '../revisions/revisionTabl
 import type { StackActionTools } from '../stackActionTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
 import { withFileText } from '../files/withFileText.ts'
+import { listEditedFields, withEdits } from './folderEdits.ts'
 
 export interface FileChange {
   readonly path: string
@@ -244,9 +245,11 @@ export async function saveRevision(
   services: Pick<RevisionDocument, 'digests' | 'images' | 'updated' | 'summary'>,
 ): Promise<Required<StackFileResult>> {
   const { files } = withFileText(document.source, path, text)
-  const source = isRestore
-    ? withLatestRequest(document.source, stacks.revisions.list(swarmId, revision.stack))
-    : document.source
+  const history = stacks.revisions.list(swarmId, revision.stack)
+  const source = isRestore ? withLatestRequest(document.source, history) : document.source
+  const edits = Object.entries(isRestore ? {} : services.digests).map(
+    ([name, digests]): [string, string[]] => [name, listEditedFields(history, name, digests)],
+  )
   const added = await addRevision(
     stacks,
     swarmId,
@@ -256,7 +259,7 @@ export async function saveRevision(
         ...document,
         ...services,
         summary: services.summary,
-        source: { ...source, files },
+        source: withEdits({ ...source, files }, edits),
         variables: Object.keys(env),
         replaces: isRestore ? null : revision.id,
         plan: null,

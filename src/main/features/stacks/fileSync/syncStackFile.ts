@@ -1,5 +1,7 @@
 // When the user changes a service, this module updates the stack's Compose file to match. Otherwise, the next
 // deploy of the stack would revert the change.
+import { getProjectFolder, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
@@ -17,6 +19,8 @@ import type {
 } from '../../../core/actions/actionTools.ts'
 import {
   catchFileUnchanged,
+  digestSpec,
+  findChangedFields,
   prepareStackFileChange,
   readSavedStack,
   saveChangedFile,
@@ -24,6 +28,7 @@ import {
   type FileChange,
   type PreparedChange,
 } from './stackFileChange.ts'
+import { listEditedFields } from './folderEdits.ts'
 import { previewConstraints, saveConstraints } from './stackFileConstraints.ts'
 import { prepareFileRollback } from './stackFileRollback.ts'
 import { prepareFileRotation, saveFileRotation } from './stackFileRotation.ts'
@@ -56,7 +61,30 @@ async function preview(
   if (stack === null) return body
   const file = await prepare(context, request, specs)
   const stackFile = shouldSave(request, context.tools)
-  return file === null ? body : withFileChange(body, { stackFile }, stack, file, describeStaleFile)
+  if (file === null) return body
+  const folder = file instanceof AppError ? undefined : findUndoingFolder(context.tools, file, specs)
+  return withFileChange(body, { stackFile, folder }, stack, file, describeStaleFile)
+}
+
+/** Returns the project's folder if a deploy from it would undo the change. */
+function findUndoingFolder({ stacks }: StackActionTools, file: PreparedChange, specs: SpecPair) {
+  const { source } = file.from.document
+  const [{ Name: name, TaskTemplate: task }] = specs
+  const [before, after = {}] = specs.map((spec) => digestSpec(spec, file.live))
+  const edited = listEditedFields(stacks.revisions.list(file.swarmId, file.stack), name, after)
+  // A deploy keeps the pin of a service with data, and the volume that stands for a mounted folder.
+  const [from, to] = specs.map(
+    (spec) => spec.TaskTemplate.Placement?.Constraints?.filter((each) => !namesNode(each)).join() ?? '',
+  )
+  const sources = readProjectRecord(source)?.sources[name.slice(file.stack.length + 1)] ?? {}
+  const kept = [
+    ...(from === to && task.ContainerSpec?.Mounts?.length ? ['placement.constraints'] : []),
+    ...Object.keys(sources).map((target) => `volumes.${target}`),
+  ].filter((field) => field in after)
+  const isUndone = findChangedFields(before, after).some(
+    (each) => edited.includes(each) && !kept.includes(each),
+  )
+  return isUndone ? getProjectFolder(source) : undefined
 }
 
 /** Returns null if the files need no change, or the reason why they cannot be changed. */
@@ -85,10 +113,13 @@ function findAffectedStack(specs: SpecPair): string | null {
   return before === after ? null : stackOfSpec(specs[0])
 }
 
-/** @param file the file change, or the reason why the file cannot be changed */
+/**
+ * @param request `folder` is set if a deploy from that folder undoes the change
+ * @param file the file change, or the reason why the file cannot be changed
+ */
 export function withFileChange(
   preview: PreviewBody,
-  { stackFile }: Pick<StackFileRequest, 'stackFile'>,
+  { stackFile, folder }: Pick<StackFileRequest, 'stackFile'> & { readonly folder?: string | undefined },
   stack: string,
   file: FileChange | AppError,
   describeStaleFile = defaultStaleWarning,
@@ -96,18 +127,26 @@ export function withFileChange(
   const [text, detail] = describeStaleFile(stack)
   const isPossible = !(file instanceof AppError)
   const next =
-    isPossible && stackFile === true
+    folder !== undefined
       ? [
           consequence(
-            'ok',
-            'The next deploy of the stack will keep this change.',
-            `The change will be saved to ${file.path} as a new revision of ${stack}.`,
+            'warn',
+            'The next deploy from the folder undoes this change.',
+            `To keep it, make it in ${folder} too.`,
           ),
         ]
-      : [
-          consequence('warn', text),
-          consequence('idle', detail, isPossible ? '' : `${file.message} ${file.hint}`),
-        ]
+      : isPossible && stackFile === true
+        ? [
+            consequence(
+              'ok',
+              'The next deploy of the stack will keep this change.',
+              `The change will be saved to ${file.path} as a new revision of ${stack}.`,
+            ),
+          ]
+        : [
+            consequence('warn', text),
+            consequence('idle', detail, isPossible ? '' : `${file.message} ${file.hint}`),
+          ]
   return {
     ...preview,
     consequences: [...preview.consequences, ...next],
@@ -191,7 +230,14 @@ export function stackFileTools(stacks: StackTools): StackFileTools {
       if (file === null) return body
       return withFileChange(
         body,
-        rotation,
+        // A deploy keeps a rotated secret.
+        {
+          ...rotation,
+          folder:
+            file instanceof AppError || rotation.kind === 'secret'
+              ? undefined
+              : getProjectFolder(file.from.document.source),
+        },
         stack,
         file instanceof AppError ? file : file.excerpt,
         describeStaleFile,

@@ -4,7 +4,6 @@ import { homedir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
 import { OVERRIDE_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { expandPath, relativePosixPath } from '../../../core/platform/paths.ts'
@@ -31,6 +30,7 @@ const overrideNames = [
   'docker-compose.override.yaml',
 ]
 const MAX_SUGGESTED_FILES = 12
+const COMPOSE_KEY = /^\uFEFF?(?:\{\s*)?["']?(?:services|include)["']?\s*:/m
 
 /**
  * Throws AppError `input.invalid` if there is no Compose file at the path, a Compose file is outside `root`, or the
@@ -125,7 +125,7 @@ export function findDefaultFiles(names: readonly string[], candidates = composeN
 
 /**
  * Returns the first Compose file with a standard name, plus its override file. If no file has a standard
- * name, falls back to the folder's only YAML file.
+ * name, falls back to the folder's only Compose file.
  * @param root the root of the Git clone, or null for a local folder
  */
 async function findComposeFiles(folder: string, root: string | null): Promise<string[]> {
@@ -138,14 +138,17 @@ async function findComposeFiles(folder: string, root: string | null): Promise<st
   })
   const standard = findDefaultFiles(names, composeNames)
   if (standard.length > 0) return standard
-  const yaml = names.filter((name) => yamlExtension.test(name) && !isFileManagerFile(name))
-  if (yaml.length === 1 && yaml[0] !== undefined) return [yaml[0]]
+  const yaml = names.filter((name) => yamlExtension.test(name) && !name.startsWith('.'))
+  const texts = await Promise.all(yaml.map((name) => readTextFile(join(folder, name)).catch(() => null)))
+  const choices = yaml.filter((_, index) => COMPOSE_KEY.test(texts[index] ?? ''))
+  if (choices.length === 1) return choices
   if (root !== null) throw await composeFileNotFoundError(relativePosixPath(root, folder), root)
-  throw invalidPathError(
-    yaml.length === 0
+  throw new AppError(
+    'input.invalid',
+    choices.length === 0
       ? `There is no Compose file in ${folder}.`
-      : `${folder} contains ${yaml.length} YAML files: ${yaml.slice(0, 5).join(', ')}.`,
-    'Enter the path of the Compose file.',
+      : `${folder} contains ${choices.length} Compose files: ${choices.slice(0, 5).join(', ')}.`,
+    { hint: 'Enter the path of the Compose file.', field: 'path', details: { choices } },
   )
 }
 
@@ -162,18 +165,19 @@ async function composeFileNotFoundError(directory: string, root: string): Promis
     .slice(0, MAX_FILES)
   const texts = await Promise.all(yaml.map((path) => readTextFile(join(root, path))))
   const choices = yaml
-    .filter((_, index) => /^["']?services["']?\s*:/m.test(texts[index] ?? ''))
+    .filter((_, index) => COMPOSE_KEY.test(texts[index] ?? ''))
     .slice(0, MAX_SUGGESTED_FILES)
   const locationText =
     directory === '' ? 'at the root of the repository' : `in ${directory} of the repository`
-  if (choices.length === 0)
-    return invalidPathError(
-      `There is no Compose file ${locationText} or in any other folder.`,
-      'Check the branch and the path.',
-    )
-  const message = `There is no default Compose file ${locationText}. Choose one of: ${choices.join(', ')}.`
+  const message =
+    choices.length === 0
+      ? `There is no Compose file ${locationText} or in any other folder.`
+      : `There is no default Compose file ${locationText}. Choose one of: ${choices.join(', ')}.`
   return new AppError('input.invalid', message, {
-    hint: 'Enter the path of the Compose file in the repository.',
+    hint:
+      choices.length === 0
+        ? 'Check the branch and the path.'
+        : 'Enter the path of the Compose file in the repository.',
     field: 'path',
     details: { choices },
   })

@@ -123,7 +123,18 @@ describe('importing a folder', () => {
   it('accepts the path of any YAML file, and does not guess between several', async () => {
     const folder = folderWith({ 'one.yml': 'services: {}', 'two.yaml': 'services: {}' })
     expect(await readStackFolder(join(folder, 'two.yaml'), signal)).toMatchObject({ compose: ['two.yaml'] })
-    await expect(readStackFolder(folder, signal)).rejects.toThrow('contains 2 YAML files: one.yml, two.yaml.')
+    await expect(readStackFolder(folder, signal)).rejects.toThrow(
+      'contains 2 Compose files: one.yml, two.yaml.',
+    )
+  })
+
+  it('does not take another YAML file for the Compose file', async () => {
+    const other = { 'pnpm-lock.yaml': 'lockfileVersion: 9' }
+    await expect(readStackFolder(folderWith(other), signal)).rejects.toMatchObject({
+      details: { choices: [] },
+    })
+    const folder = folderWith({ ...other, 'prod.yml': 'services: {}' })
+    expect(await readStackFolder(folder, signal)).toMatchObject({ compose: ['prod.yml'] })
   })
 
   it.each([

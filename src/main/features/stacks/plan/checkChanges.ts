@@ -1,9 +1,12 @@
 // The third phase of a plan: runs the preflight and the stack's own checks on the changes, and lists all findings.
+import { posix } from 'node:path'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { proxyNetwork } from '../../../../shared/network/proxyService.ts'
 import { CONTAINER_FILES_CODE, listRisks, runPreflight, toPlanFindings } from '../../preflight/index.ts'
 import { getAssignedPorts, planHostFolders, publishedPorts } from '../../services/index.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
+import { findLostEdits } from '../fileSync/folderEdits.ts'
 import { findOrderProblems } from '../startOrder/findOrderProblems.ts'
 import type { StackChanges } from './compareStack.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
@@ -36,6 +39,7 @@ export async function checkChanges(
     mayCreate:
       options.createFolders === true && !options.findings.some(({ code }) => code === 'compose.relativeBind'),
     retried: findRetriedServices(deps.history),
+    existing: listLocalMounts(options),
   })
   const replaced = new Set([...services, ...removed].map(({ name }) => name))
   const remaining = observed.live.services.filter(({ name }) => !replaced.has(name))
@@ -67,6 +71,7 @@ export async function checkChanges(
     })),
     findings: [
       ...listFindings(changes, observed, preflight, options),
+      ...(options.rollbackTarget ? [] : findLostEdits(items, observed.liveRevisions, options)),
       ...options.findings,
       ...folderFindings,
       ...findDowntime(services, observed),
@@ -74,6 +79,12 @@ export async function checkChanges(
     ],
   }
 }
+
+/** On a local Engine, the node's paths are the ones that were just read from the project's folder. */
+const listLocalMounts = ({ source, listings = {} }: PlanOptions): string[] =>
+  readProjectRecord(source)?.local === true
+    ? Object.keys(listings).map((path) => posix.resolve(source.origin?.folder ?? '/', path))
+    : []
 
 /** The plan shows the findings of one severity in this order. */
 function listFindings(

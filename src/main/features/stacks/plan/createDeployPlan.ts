@@ -3,6 +3,7 @@
 // read only details that depend on the changes, such as a migration's last run. Planning changes nothing in the swarm.
 import { randomUUID } from 'node:crypto'
 import { sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
@@ -83,7 +84,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
       ...(outageRisks && { outageRisks }),
       prune,
       resolveImage: options.resolveImage,
-      commands: [commandOf({ ...options, resolveImage })],
+      commands: listCommands({ ...options, resolveImage }),
       revision: (live ?? observed.liveRevisions.newest)?.revision.number ?? null,
       asOf: new Date().toISOString(),
     },
@@ -104,13 +105,22 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
   }
 }
 
-const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string =>
-  shellLine([
-    'docker',
-    'stack',
-    'deploy',
-    ...source.compose.flatMap((path) => ['-c', path]),
-    ...(prune ? ['--prune'] : []),
-    ...(resolveImage === 'always' ? [] : ['--resolve-image', resolveImage]),
-    stack,
-  ])
+function listCommands({ source, stack, prune, resolveImage, rollbackTarget }: PlanOptions): string[] {
+  const record = readProjectRecord(source)
+  // Docker cannot deploy a project's own files, and `up` needs them in a folder.
+  if (record !== null)
+    return record.origin === 'folder' && !rollbackTarget
+      ? [shellLine(['swarmdeck', 'up', '-p', stack, ...(prune ? ['--prune'] : [])])]
+      : []
+  return [
+    shellLine([
+      'docker',
+      'stack',
+      'deploy',
+      ...source.compose.flatMap((path) => ['-c', path]),
+      ...(prune ? ['--prune'] : []),
+      ...(resolveImage === 'always' ? [] : ['--resolve-image', resolveImage]),
+      stack,
+    ]),
+  ]
+}

@@ -80,7 +80,7 @@ export async function planSource(
       ...routed.findings,
       ...findHistoryProblems(source, planning),
       ...unpinned.problems.filter(({ severity }) => severity === 'warning').map(toFinding),
-      ...listProjectNotes(source),
+      ...listProjectNotes(source, planning.previousSources[0]),
       ...describeCrlfScripts([
         ...edited.files.flatMap(({ path, text, encoding }) =>
           isCrlfScript(path, Buffer.from(text, encoding)) ? path : [],
@@ -185,12 +185,16 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   place,
 })
 
-/** A note about published ports does not apply to services that have a domain instead. */
-function listProjectNotes(source: StackSource): PlanFinding[] {
+/**
+ * A note about published ports does not apply to services that have a domain instead. A loss that the user accepted
+ * is a warning only in its first deploy.
+ */
+function listProjectNotes(source: StackSource, previous: StackSource | undefined): PlanFinding[] {
   const { notes = [], routes = {} } = readProjectRecord(source) ?? {}
-  return notes.flatMap(({ services, ...note }) =>
-    services?.every((key) => Object.hasOwn(routes, key))
-      ? []
-      : { ...note, code: `compose.${note.code}`, item: null, place: null },
-  )
+  const accepted = (previous && readProjectRecord(previous))?.notes.filter(({ code }) => code === 'cannotRun')
+  return notes.flatMap(({ services, ...note }) => {
+    if (services?.every((key) => Object.hasOwn(routes, key))) return []
+    const severity = accepted?.some(({ message }) => message === note.message) ? 'note' : note.severity
+    return { ...note, severity, code: `compose.${note.code}`, item: null, place: null }
+  })
 }

@@ -10,6 +10,7 @@ import { checkInWorker, createStackLoader, loadInWorker } from '../../../core/co
 import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { loadStackRequests, compareRequests } from '../revisions/compareRevisions.ts'
 import type { MergedSource } from '../files/mergeStackFiles.ts'
+import { withEditorChanges } from '../fileSync/folderEdits.ts'
 import { findStackDrift } from '../fileSync/stackDrift.ts'
 import { maskItems, findSecretValues, maskText } from '../revisions/maskVariables.ts'
 import { readLiveSwarm } from './readLiveSwarm.ts'
@@ -141,7 +142,7 @@ export function stackPlanHandlers({
       const loader = createStackLoader()
       return planRepeatably(
         async (signal, isBuilt) => {
-          const resolved = withInheritedVariables(request.source, stacks)
+          const { source, lost } = withInheritedVariables(request.source, stacks)
           const context = await getPlanContext(request.connectionId, signal)
           const connection = clusters.connection(request.connectionId)
           const secretBaseline = request.keepRotatedSecrets
@@ -156,7 +157,8 @@ export function stackPlanHandlers({
             context,
             {
               ...request,
-              ...resolved,
+              source: request.unedited ? withEditorChanges(source, request.unedited, request.stack) : source,
+              lost,
               connection,
               secretBaseline,
               createFolders,

@@ -74,6 +74,7 @@ export async function chooseStorageNodes(
       services: names,
       node: chosen?.node.id ?? null,
       description: describeChoice(group, chosen, ranked),
+      ...(chosen && group.keptOn.includes(chosen.node.id) && { isKept: true }),
       nodes: options.map(({ node: { id, hostname } }) => ({ id, hostname, free: freeDisk.get(id) ?? null })),
     })
     if (chosen === undefined) continue
@@ -120,7 +121,7 @@ function describeChoice(group: StorageGroup, chosen: RankedNode | undefined, all
   const data = listData(group)
   if (chosen === undefined) return `After a crash or reboot, a task may start on a node without ${data}.`
   const { id } = chosen.node
-  if (group.keptOn.includes(id)) return 'Keeps the current pin, which the file lacks.'
+  if (group.keptOn.includes(id)) return 'Stays on its current node.'
   if (group.usedOn.includes(id)) return 'Another service uses the same data on this node.'
   if (group.lastOn.includes(id) && chosen.isUnchecked)
     return 'The last deploy used this node, but it could not be checked.'

@@ -209,7 +209,7 @@ it('links to the stack editor if the folder contains a Compose file', async () =
     },
   })
   await enterRepository()
-  expect(await screen.findByRole('link', { name: 'Open as stack' })).toHaveAttribute(
+  expect(await screen.findByRole('link', { name: 'Deploy the project instead' })).toHaveAttribute(
     'href',
     '/c/c1/deploy?app=',
   )

@@ -29,6 +29,9 @@ export interface RepositoryPanelProps {
 
 export function RepositoryPanel({ source, onChange, repository }: RepositoryPanelProps) {
   const { refs, isReading, error, read } = repository
+  const connectionId = useConnectionId()
+  const [search] = useSearchParams()
+  const compose = error === null ? repository.found?.compose : error.details?.['compose']
   const url = source.url.trim()
   const credentials = extractCredentials(url)
   const branches = refs?.branches ?? []
@@ -80,6 +83,25 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
       ) : (
         <UrlCredentialsNotice login={credentials} onSaved={() => onChange({ url: credentials.url })} />
       )}
+      {typeof compose === 'string' && !isReading && (
+        <AttentionNotice
+          tone="hold"
+          title={`This folder has a Compose project (${compose})`}
+          actions={
+            <Button
+              variant="default"
+              component={Link}
+              to={address.stackFromAppDraft(connectionId, search.get('again') ?? '')}
+              size="xs"
+            >
+              Deploy the project instead
+            </Button>
+          }
+        >
+          An app is a single service
+          {error === null ? ', so it ignores that file.' : '. To deploy one, enter its folder above.'}
+        </AttentionNotice>
+      )}
       {error?.code === 'git.loginNeeded' && <GitCredentialsForm url={source.url} onSaved={read} />}
     </section>
   )
@@ -121,13 +143,10 @@ function UrlCredentialsNotice({ login: credentials, onSaved }: UrlCredentialsNot
 }
 
 function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
-  const connectionId = useConnectionId()
-  const [search] = useSearchParams()
   const { found, refs, isCurrent, isReading, error, read, stop } = repository
   const isFolder = refs?.branches.length === 0
   const server = URL.parse(source.url)?.origin
   const credentials = useQuery(gitLoginsQuery(useClient())).data?.find((each) => each.server === server)
-  const compose = error?.details?.['compose']
   if (isReading)
     return (
       <p className={classes.standing} role="status">
@@ -137,26 +156,7 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
         </Button>
       </p>
     )
-  if (typeof compose === 'string')
-    return (
-      <AttentionNotice
-        tone="hold"
-        title={`${compose} describes several services, so it must be deployed as a stack`}
-        actions={
-          <Button
-            variant="default"
-            component={Link}
-            to={address.stackFromAppDraft(connectionId, search.get('again') ?? '')}
-            size="xs"
-          >
-            Open as stack
-          </Button>
-        }
-      >
-        The stack editor can also build the services’ images. To deploy a single service as an app, enter its
-        folder above.
-      </AttentionNotice>
-    )
+  if (error?.details?.['compose'] !== undefined) return null
   if (error !== null) return <ErrorNotice error={error} onRetry={read} />
   if (found === null || !isCurrent)
     return (

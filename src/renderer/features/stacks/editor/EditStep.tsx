@@ -1,10 +1,17 @@
 // The first step of the stack editor. It shows the code editor, the file list, validation problems and a diff.
-// For a Compose project, it also shows the decisions of the translation.
+// A Compose project opens with its services and decisions instead.
 import { Button, Menu, TextInput } from '@mantine/core'
-import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
+import {
+  IconArrowsDiff,
+  IconChevronDown,
+  IconCode,
+  IconListCheck,
+  IconListDetails,
+  IconWand,
+} from '@tabler/icons-react'
 import { useId, useRef, useState, type ReactNode } from 'react'
 import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { PROJECT_KEY } from '../../../../shared/compose/projectRecord.ts'
+import { getProjectFolder, PROJECT_KEY } from '../../../../shared/compose/projectRecord.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
@@ -32,6 +39,8 @@ import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
 import classes from './Editor.module.css'
 import { useRoleBlock } from '../../actions/useDisabledReason.ts'
 import { useStackScope } from '../../../api/useStackScope.ts'
+import { isBuildFile } from '../../stackDrafts/isBuildFile.ts'
+import { ServicesPanel } from './ServicesPanel.tsx'
 import { UnusedFileNotice } from './UnusedFileNotice.tsx'
 
 export interface EditStepProps {
@@ -47,6 +56,9 @@ export interface EditStepProps {
   readonly status: string
   readonly notice: ReactNode
   readonly translating: TranslationState
+  /** False while a translated project shows its services and decisions. */
+  readonly showsFiles: boolean
+  readonly onShowFiles: (showsFiles: boolean) => void
   readonly jump: JumpTarget | null
   readonly onJump: (jump: JumpTarget) => void
   readonly onDraft: (draft: StackDraft) => void
@@ -58,14 +70,16 @@ export function EditStep(props: EditStepProps) {
   const roleDisabledReason = useRoleBlock()
   const allowedStacks = useStackScope()
   const { connectionId, stack, draft, starting, isChanged, jump, onJump, onDraft, onDiscard, onPlan } = props
+  const { showsFiles, onShowFiles } = props
   const { source, translation } = draft
   const { drafts } = useApi()
   const [selectedPath, setSelectedPath] = useState(source.compose[0] ?? '')
   const [handledJump, setHandledJump] = useState(jump)
   const [view, setView] = useState<'edit' | 'deployed' | 'original'>('edit')
-  const [isPanelOpen, setPanelOpen] = useState(true)
   const isComparing = view === 'deployed'
-  const showsPanel = translation !== undefined && isPanelOpen
+  const showsPanel = translation !== undefined && !showsFiles
+  const showsServices = showsPanel && view === 'edit'
+  const folder = getProjectFolder(source)
   const [isNameTouched, setNameTouched] = useState(false)
   const hintId = useId()
   const nameInput = useRef<HTMLInputElement>(null)
@@ -79,6 +93,7 @@ export function EditStep(props: EditStepProps) {
   const file =
     findSourceFile(source, selectedPath) ?? findSourceFile(source, source.compose[0] ?? '') ?? source.files[0]
   const path = file?.path ?? ''
+  const isReadOnly = isBuildFile(source, path)
   // The example file starts selected, so that pasting replaces it. With the user's own file, the name is next.
   const isExample = stack === null && file?.text === starterComposeFile
   // The check reports the translation's errors. The lines of its warnings are not those of the translated files.
@@ -105,11 +120,11 @@ export function EditStep(props: EditStepProps) {
     else nameInput.current?.focus()
   }
   const translate = () => {
-    setPanelOpen(true)
+    onShowFiles(false)
     props.translating.start()
   }
   const togglePanel = () => {
-    setPanelOpen(!isPanelOpen)
+    onShowFiles(!showsFiles)
     setView('edit')
   }
   const revertTranslation = () => {
@@ -122,6 +137,14 @@ export function EditStep(props: EditStepProps) {
     const next = findNextProblem(problems, source, { file: path, line, column }, back)
     if (next?.place !== null && next?.place !== undefined) showLocation(next.place)
   }
+  const variablePanels = (
+    <>
+      <ProfilesPanel source={source} profiles={check?.profiles ?? []} onChange={updateSource} />
+      <VariablesPanel source={source} variables={check?.variables ?? []} onChange={updateSource} />
+    </>
+  )
+  const newTitle = translation === undefined ? 'New stack' : 'New project'
+  const ToggleIcon = translation === undefined ? IconWand : showsFiles ? IconListDetails : IconCode
   return (
     <>
       <DetailHeader
@@ -130,7 +153,15 @@ export function EditStep(props: EditStepProps) {
             ? { label: 'Stacks', to: address.stacks(connectionId) }
             : { label: stack, to: address.stack(connectionId, stack) }
         }
-        title={draft.project ? `Convert ${draft.project.name}` : stack === null ? 'New stack' : 'Files'}
+        title={
+          draft.project
+            ? `Convert ${draft.project.name}`
+            : stack === null
+              ? newTitle
+              : showsFiles
+                ? 'Files'
+                : 'Choices'
+        }
         note={describeDraft(props)}
         actions={
           <>
@@ -152,7 +183,7 @@ export function EditStep(props: EditStepProps) {
                 spellCheck={false}
               />
             )}
-            {starting !== null && (
+            {starting !== null && showsFiles && (
               <Button
                 variant="default"
                 aria-pressed={isComparing}
@@ -165,12 +196,11 @@ export function EditStep(props: EditStepProps) {
             {(canTranslate || translation !== undefined) && (
               <Button
                 variant="default"
-                aria-pressed={translation && isPanelOpen}
                 loading={translation === undefined && props.translating.isPending}
-                leftSection={<IconWand size={15} stroke={1.6} aria-hidden />}
+                leftSection={<ToggleIcon size={15} stroke={1.6} aria-hidden />}
                 onClick={translation === undefined ? translate : togglePanel}
               >
-                {translation === undefined ? 'Translate' : 'Translation'}
+                {translation === undefined ? 'Translate' : showsFiles ? 'Show services' : 'Show files'}
               </Button>
             )}
             {isChanged && <DiscardMenu isNew={stack === null} onDiscard={onDiscard} />}
@@ -202,6 +232,13 @@ export function EditStep(props: EditStepProps) {
           </Button>
         </div>
       )}
+      {folder !== undefined && showsFiles && (
+        <div className={classes.banner} role="status">
+          <span>
+            The next deploy from the folder undoes your edits here. To keep a change, make it in {folder}.
+          </span>
+        </div>
+      )}
       <UnusedFileNotice
         source={source}
         deployed={translation === undefined ? starting?.source : getOriginalSource(draft)}
@@ -224,61 +261,70 @@ export function EditStep(props: EditStepProps) {
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}
-      <div
-        className={classes.bench}
-        data-adapting={showsPanel || undefined}
-        data-wide={(view === 'original' && translation?.result.files.length === 1) || undefined}
-      >
-        <div className={classes.sides}>
-          <FilesPanel
-            source={source}
-            open={path}
-            problems={problems}
-            missing={check?.missingFiles ?? []}
-            onOpen={setSelectedPath}
-            onChange={updateSource}
-          />
-          <ProfilesPanel source={source} profiles={check?.profiles ?? []} onChange={updateSource} />
-          <VariablesPanel source={source} variables={check?.variables ?? []} onChange={updateSource} />
-        </div>
-        <div className={classes.center}>
-          <div className={classes.code}>
-            {isComparing && starting !== null && stack !== null ? (
-              <CompareWithRunning
-                connectionId={connectionId}
-                stack={stack}
-                source={source}
-                starting={starting}
-                path={path}
-              />
-            ) : view === 'original' && translation !== undefined ? (
-              <SideBySideDiff
-                left={findSourceFile(getOriginalSource(draft), path)?.text ?? ''}
-                right={file?.text ?? ''}
-                leftLabel={`${path} as written`}
-                rightLabel={`${path} for Swarm`}
-              />
-            ) : file === undefined || file.encoding === 'base64' ? (
-              <p className={classes.noText}>
-                {path} is a binary file and cannot be shown. It will be deployed unchanged.
-              </p>
-            ) : (
-              <CodeEditor
-                path={path}
-                text={file.text}
-                onChange={(filePath, text) => onDraft({ ...draft, source: withText(source, filePath, text) })}
-                onSave={plan}
-                onNextProblem={goToNextProblem}
-                problems={problems}
-                names={names}
-                jump={jump}
-                label={path}
-                describedBy={hintId}
-                startsSelected={isExample}
-              />
-            )}
+      <div className={classes.bench} data-adapting={showsPanel || undefined}>
+        {!showsPanel && (
+          <div className={classes.sides}>
+            <FilesPanel
+              source={source}
+              open={path}
+              problems={problems}
+              missing={check?.missingFiles ?? []}
+              onOpen={setSelectedPath}
+              onChange={updateSource}
+            />
+            {variablePanels}
           </div>
-          <p className={classes.codeFoot} id={hintId}>
+        )}
+        <div className={classes.center}>
+          {showsServices ? (
+            <div className={classes.overview}>
+              <ServicesPanel source={source} services={check?.services} />
+              {variablePanels}
+            </div>
+          ) : (
+            <div className={classes.code}>
+              {isComparing && starting !== null && stack !== null ? (
+                <CompareWithRunning
+                  connectionId={connectionId}
+                  stack={stack}
+                  source={source}
+                  starting={starting}
+                  path={path}
+                />
+              ) : view === 'original' && translation !== undefined ? (
+                <SideBySideDiff
+                  left={findSourceFile(getOriginalSource(draft), path)?.text ?? ''}
+                  right={file?.text ?? ''}
+                  leftLabel={`${path} as written`}
+                  rightLabel={`${path} for Swarm`}
+                />
+              ) : file === undefined || file.encoding === 'base64' ? (
+                <p className={classes.noText}>
+                  {path} is a binary file and cannot be shown. It will be deployed unchanged.
+                </p>
+              ) : (
+                <CodeEditor
+                  path={path}
+                  text={file.text}
+                  onChange={(filePath, text) =>
+                    onDraft({ ...draft, source: withText(source, filePath, text) })
+                  }
+                  onSave={plan}
+                  onNextProblem={goToNextProblem}
+                  problems={problems}
+                  names={names}
+                  jump={jump}
+                  label={path}
+                  describedBy={hintId}
+                  startsSelected={isExample}
+                  key={String(isReadOnly)}
+                  readOnly={isReadOnly}
+                />
+              )}
+            </div>
+          )}
+          <p className={classes.codeFoot} id={hintId} hidden={showsPanel}>
+            {isReadOnly && <b>Read-only: the build reads this file from {folder ?? 'the repository'}. </b>}
             {file !== undefined && file.text.length > MAX_HIGHLIGHT_CHARS && (
               <b>
                 Large file ({formatBytes(file.text.length)}): highlighting and autocomplete are off to keep
@@ -302,8 +348,7 @@ export function EditStep(props: EditStepProps) {
             onChoices={(choices) => onDraft({ ...draft, translation: { ...translation, choices } })}
             onCompare={() => {
               setView(view === 'original' ? 'edit' : 'original')
-              if (!translation.result.files.some((each) => each.path === path))
-                setSelectedPath(source.compose[0] ?? '')
+              setSelectedPath(source.compose[0] ?? '')
             }}
             onRevert={revertTranslation}
           />

@@ -93,8 +93,7 @@ describe('a new stack', () => {
   it('accepts uploaded files and reports a missing YAML file', async () => {
     renderEditor('/c/c1/deploy')
     await screen.findByRole('heading', { name: 'Deploy' })
-    const field = document.querySelector('input[type=file]')
-    if (!(field instanceof HTMLInputElement)) throw new Error('There is no file field.')
+    const field = screen.getByLabelText('Files')
     await userEvent.upload(field, [new File(['hello'], 'README.md')])
     expect(await screen.findByText('None of the selected files is a YAML file.')).toBeVisible()
     await userEvent.upload(field, [new File(['services: {}'], 'compose.yaml'), new File(['A=1'], '.env')])
@@ -141,8 +140,7 @@ describe('a new stack', () => {
       'stacks.readGit': () => source('services: {a: {image: b}}'),
     })
     await userEvent.click(await screen.findByText('Git repository'))
-    await userEvent.click(await screen.findByText('Stack file in Git'))
-    const form = within(await screen.findByRole('form', { name: 'Stack file in Git' }))
+    const form = within(await screen.findByRole('form', { name: 'Git repository' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
     expect(await findEditor()).toHaveTextContent('services')

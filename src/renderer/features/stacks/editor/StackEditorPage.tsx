@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
-import { Navigate, useNavigate, useParams, useSearchParams } from 'react-router'
+import { Link, Navigate, useLocation, useNavigate, useParams, useSearchParams } from 'react-router'
 import {
   describeUnavailableFiles,
   type GitLocation,
@@ -16,10 +16,12 @@ import { useConnectionId, useOperations } from '../../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../../ui/page/DetailPage.tsx'
+import { LoadError } from '../../../ui/page/Page.tsx'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
 import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
 import { useGitOrigin } from '../GitAutoDeployControls.tsx'
 import { useFollowRevisions } from '../useFollowRevisions.ts'
+import { AppInsteadNotice } from './AppInsteadNotice.tsx'
 import { MergeConflictsForm, type ConflictChoices } from './MergeConflictsForm.tsx'
 import { RepositoryForm } from './RepositoryForm.tsx'
 import { SkippedFlagsNotice } from './SkippedFlagsNotice.tsx'
@@ -28,8 +30,8 @@ import { replaceDraft } from '../../drafts/replaceDraft.tsx'
 import { isSameSource, stackDraftKey, startDraft, type StackDraft } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorSteps } from './StackEditorSteps.tsx'
 import { startingSourceQuery } from '../../stackDrafts/initialStackSource.ts'
-import { readProjectAgain } from '../../stackDrafts/readProjectAgain.ts'
-import { ProjectOriginNotice } from './ProjectOriginNotice.tsx'
+import { readOrigin } from '../../stackDrafts/readOrigin.ts'
+import { hasEdits } from '../../stackDrafts/translateDraft.ts'
 import classes from './Editor.module.css'
 
 export function StackEditorPage() {
@@ -77,6 +79,7 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
       status={describeDraftStorage(state)}
       notice={
         <>
+          <AppInsteadNotice connectionId={connectionId} source={value.source} />
           <SkippedFlagsNotice
             flags={value.skippedFlags}
             onDismiss={() => draft.save({ ...value, skippedFlags: undefined })}
@@ -136,21 +139,33 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const wantsProject = search.get('files') === 'project'
   const wantsNewest = wantsProject || search.get('files') === 'newest'
   const [merge, setMerge] = useState<{ from?: GitLocation; choices?: ConflictChoices }>({})
+  const locationKey = useLocation().key
   const latestFilesQuery = useQuery({
-    queryKey: ['c', connectionId, 'newestFiles', stack, merge, wantsProject],
-    queryFn: async ({ signal }) =>
-      wantsProject
-        ? { ...(await readProjectAgain(client, connectionId, stack, signal)), conflicts: [] }
-        : client.stacks.newestFiles({ connectionId, stack, ...merge }, { signal }),
-    enabled: wantsNewest,
+    // With the location in the key, no visit gets the files of an earlier visit.
+    queryKey: ['c', connectionId, 'newestFiles', stack, merge, locationKey],
+    queryFn: ({ signal }): ReturnType<typeof readOrigin> => {
+      if (!wantsProject) return client.stacks.newestFiles({ connectionId, stack, ...merge }, { signal })
+      const request = {
+        connectionId,
+        stack,
+        draft: value,
+        showsChoices: !search.has('step'),
+        resolutions: merge.choices,
+      }
+      return readOrigin(client, request, signal)
+    },
+    enabled: wantsNewest && state.isLoaded,
     staleTime: 0,
     gcTime: 0,
     refetchOnWindowFocus: false,
     retry: false,
   })
   // Replaces the draft with the latest files from Git, the template or the project's folder.
-  const replaceFiles = async ({ source, translation }: Pick<StackDraft, 'source' | 'translation'>) => {
-    await startDraft(draft, { name: stack, source, translation, isUnedited: true }, showDraft)
+  const replaceFiles = async (read: Pick<StackDraft, 'source' | 'translation'> | null) => {
+    const next = read && { name: stack, source: read.source, translation: read.translation, isUnedited: true }
+    // `readOrigin` keeps the choices and variables, so there is nothing to undo.
+    if (next && wantsProject && value?.translation && !hasEdits(value) && !isOutdated) draft.replace(next)
+    else if (next) await startDraft(draft, next, showDraft)
     setMerge({})
     search.delete('files')
     setSearch(search, { replace: true })
@@ -173,12 +188,24 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       <DetailPage
         head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
         loading={
-          wantsSource || hasConflicts ? null : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`
+          wantsSource || hasConflicts || activeQuery.error !== null
+            ? null
+            : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`
         }
-        errorTitle={`The ${wantsNewest ? 'latest ' : ''}files of ${stack} could not be read.`}
-        error={activeQuery.error}
-        onRetry={() => void activeQuery.refetch()}
       >
+        <LoadError
+          errorTitle={`The ${wantsNewest ? 'latest ' : ''}files of ${stack} could not be read.`}
+          error={activeQuery.error}
+          onRetry={() => void activeQuery.refetch()}
+          action={
+            wantsProject &&
+            starting?.revision && (
+              <Button component={Link} to="?step=plan" size="xs" variant="default">
+                Use the saved files
+              </Button>
+            )
+          }
+        />
         {hasConflicts && (
           <DetailBody>
             <MergeConflictsForm
@@ -247,9 +274,6 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
                 </span>
               </div>
             )}
-            {currentDraft.translation === undefined && (
-              <ProjectOriginNotice source={currentDraft.source} isPlanning={search.get('step') === 'plan'} />
-            )}
             <DraftNotice state={state} draft={draft} isRestored={state.isRestored} />
           </>
         )
@@ -273,6 +297,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               name: stack,
               source: value.source,
               translation: value.translation,
+              isUnedited: value.translation === undefined ? value.isUnedited : undefined,
               baseBeforeDeploy: value.base,
             },
             operation,

@@ -10,6 +10,8 @@ import {
   type StackSource,
   type StorageChoices,
 } from '../../../../shared/model/swarm/stack.ts'
+import { getProjectFolder, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
 import { address } from '../../../api/pageUrls.ts'
 import { useClusterSelect, useOperations } from '../../../api/clusterHooks.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
@@ -17,14 +19,18 @@ import { DetailPage } from '../../../ui/page/DetailPage.tsx'
 import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
 import type { JumpTarget } from '../../codeEditor/CodeEditor.tsx'
+import { findSourceFile } from '../../codeEditor/sourceEdits.ts'
 import { EditStep, type EditStepProps } from './EditStep.tsx'
 import { useTranslation } from './useTranslation.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import { notifyError } from '../../../ui/notice/notifyError.ts'
+import { readOrigin } from '../../stackDrafts/readOrigin.ts'
+import { hasEdits } from '../../stackDrafts/translateDraft.ts'
 import classes from './Editor.module.css'
 
 export interface StackEditorStepsProps extends Omit<
   EditStepProps,
-  'translating' | 'jump' | 'onJump' | 'onPlan'
+  'translating' | 'showsFiles' | 'onShowFiles' | 'jump' | 'onJump' | 'onPlan'
 > {
   /** Why the draft cannot be deployed. */
   readonly blockedReason: string | null
@@ -34,6 +40,7 @@ export interface StackEditorStepsProps extends Omit<
 
 export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEditorStepsProps) {
   const { connectionId, stack, draft, onDraft } = props
+  const client = useClient()
   const translating = useTranslation(connectionId, draft, onDraft)
   const notice = (
     <>
@@ -53,6 +60,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
   const navigate = useNavigate()
   const operations = useOperations()
   const [jump, setJump] = useState<JumpTarget | null>(null)
+  const [showsFiles, setShowsFiles] = useState(draft.unread?.[0] !== undefined)
   const [storageNodes, setStorageNodes] = useState<StorageChoices>({})
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
@@ -60,10 +68,29 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
   // For a new stack, always put a step in the URL. Without one, the URL redirects to the Deploy page.
   const goTo = (next: Readonly<Record<string, string>>) =>
     setSearch(stack === null ? { step: 'edit', ...next } : next)
-  const showLocation = (place: ComposeLocation) => {
-    setJump({ file: place.file, line: place.line, column: place.column })
-    goTo({})
+  const showFiles = (target?: JumpTarget) => {
+    if (target) setJump(target)
+    setShowsFiles(true)
+    if (step !== null && step !== 'edit') goTo({})
   }
+  const showLocation = ({ file, line, column }: ComposeLocation) => showFiles({ file, line, column })
+  const origin = readProjectRecord(draft.source)?.origin
+  const canChoose =
+    draft.translation !== undefined || (stack !== null && /^(?:folder|git)$/.test(origin ?? ''))
+  const showChoices = () => {
+    setShowsFiles(false)
+    goTo(draft.translation === undefined ? { files: 'project' } : {})
+  }
+  // A plan hashes the folder's code, so it must also get the folder's other files.
+  const readFolder = () =>
+    void readOrigin(client, { connectionId, stack: name, draft }).then(
+      (read) => read && onDraft({ ...draft, source: read.source, translation: read.translation }),
+      notifyError,
+    )
+  const folder = getProjectFolder(draft.source)
+  const isFromFolder = draft.translation && folder !== undefined && !hasEdits(draft)
+  const baseFiles = folder === undefined ? [] : (draft.translation?.result ?? props.starting?.source)?.files
+  const unedited = baseFiles?.filter(({ path, text }) => findSourceFile(draft.source, path)?.text !== text)
   const updateSource = (source: StackSource) => onDraft({ ...draft, source })
   const canPlan = stackName.safeParse(name).success
   const isPlanning = step === 'plan' && canPlan && !translating.isPending
@@ -77,7 +104,9 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           notice={isPlanning ? null : notice}
           translating={translating}
           jump={jump}
-          onJump={setJump}
+          onJump={showFiles}
+          showsFiles={showsFiles || draft.translation === undefined}
+          onShowFiles={setShowsFiles}
           onPlan={() => goTo({ step: 'plan' })}
         />
       </div>
@@ -85,7 +114,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
         <PlanStep
           connectionId={connectionId}
           stack={name}
-          planned={draft}
+          planned={{ ...draft, unedited: unedited?.length ? unedited : undefined }}
           {...(draft.project && { confirmLabel: `Convert ${draft.project.name}` })}
           choices={{ prune: search.has('prune'), resolveImage: 'always' }}
           renderHead={(note) => (
@@ -95,10 +124,15 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
               title="Plan"
               note={<PlanNote source={draft.source}>{note}</PlanNote>}
             >
+              {canChoose && (
+                <Button variant="default" onClick={showChoices}>
+                  Change choices
+                </Button>
+              )}
               <Button
                 variant="default"
                 leftSection={<IconCode size={15} stroke={1.6} aria-hidden />}
-                onClick={() => goTo({})}
+                onClick={() => showFiles()}
               >
                 Edit files
               </Button>
@@ -108,9 +142,12 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           blockedReason={blockedReason}
           onShow={showLocation}
           onSource={updateSource}
+          onReadAgain={isFromFolder ? readFolder : undefined}
           storageNodes={storageNodes}
           onStorageNodes={setStorageNodes}
-          onCancel={() => goTo({})}
+          onCancel={() =>
+            stack !== null && draft.isUnedited ? void navigate(address.stack(connectionId, stack)) : goTo({})
+          }
           onAccepted={(accepted) => {
             onDeploy(accepted.id)
             setStorageNodes({})
@@ -134,11 +171,11 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
                 goTo({ step: 'plan' })
               },
             }}
-            onEdit={() => goTo({})}
+            onEdit={() => showFiles()}
             onPlanAgain={() =>
               operation?.action.kind === 'stack.restore'
                 ? void navigate(address.restoreStack(connectionId, name, operation.action.revision))
-                : goTo({ step: 'plan' })
+                : goTo({ step: 'plan', files: 'project' })
             }
           />
         </DetailPage>
@@ -174,7 +211,7 @@ function StepHead({ connectionId, stack, title, note, children }: StepHeadProps)
 function PlanNote({ source, children }: { readonly source: StackSource; readonly children: ReactNode }) {
   return (
     <>
-      {source.compose.join(' + ')}
+      {getProjectFolder(source) ?? source.compose.join(' + ')}
       {children !== undefined && <> {children}</>}
     </>
   )

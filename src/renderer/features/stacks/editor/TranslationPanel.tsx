@@ -48,9 +48,9 @@ export function TranslationPanel(props: TranslationPanelProps) {
       </ul>
     )
   return (
-    <aside className={classes.adapt} aria-label="Translation for Swarm">
+    <aside className={classes.adapt} aria-label="Changes for Swarm">
       <header>
-        <h2>Translated for Swarm</h2>
+        <h2>Changes for Swarm</h2>
         <span>
           {decisions.length === 0 ? 'nothing to decide' : formatPlural(decisions.length, 'decision')}
         </span>

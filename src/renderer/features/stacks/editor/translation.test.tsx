@@ -14,7 +14,8 @@ import {
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { check, plan, problem, revision, source } from '../../../../testing/stacks/stackFixtures.ts'
-import { findSourceFile, withText } from '../../codeEditor/sourceEdits.ts'
+import { findSourceFile, withFiles, withText } from '../../codeEditor/sourceEdits.ts'
+import { address } from '../../../api/pageUrls.ts'
 import { DeployPage } from '../../deploy/DeployPage.tsx'
 import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
@@ -111,16 +112,24 @@ async function openFolder(answers: FakeHandlers = {}, snapshot = {}) {
 }
 
 const press = (text: string) => fireEvent.click(screen.getByText(text))
-const expectText = (text: string) =>
-  waitFor(() => expect(screen.getByLabelText(PATH)).toHaveTextContent(text))
+/** Looks at the stack file, and returns to the services. */
+async function inFile(work: () => unknown) {
+  fireEvent.click(await screen.findByText('Show files'))
+  await work()
+  press('Show services')
+}
+const hasText = (text: string) => waitFor(() => expect(screen.getByLabelText(PATH)).toHaveTextContent(text))
+const expectText = (text: string) => inFile(() => hasText(text))
 async function chooseShare() {
   fireEvent.click(await screen.findByRole('combobox', { name: 'Method: data' }))
   fireEvent.click(await screen.findByRole('option', { name: 'nfs' }))
 }
 async function typeText(text: string) {
   const { EditorView } = await import('@codemirror/view')
-  const editor = EditorView.findFromDOM(screen.getByLabelText(PATH))
-  act(() => editor?.dispatch({ changes: { from: editor.state.doc.length, insert: text } }))
+  await inFile(() => {
+    const editor = EditorView.findFromDOM(screen.getByLabelText(PATH))
+    act(() => editor?.dispatch({ changes: { from: editor.state.doc.length, insert: text } }))
+  })
 }
 
 it.each([
@@ -157,6 +166,22 @@ it('shows only decisions and problems, and is named after the project', async ()
   expect(await accessibilityFindings()).toEqual([])
   press('View changes')
   expect(screen.getByLabelText(`${PATH} as written`)).toHaveTextContent('build: .')
+})
+
+it('opens with the services, and does not let a build file be edited', async () => {
+  const text = `x-swarmdeck: { origin: folder, builds: { web: { context: ./api } } }`
+  const files = withFiles(source(text), [{ path: 'api/Dockerfile', text: 'FROM a', encoding: 'utf8' }])
+  const web = { name: 'web', image: 'swarmdeck.invalid/unbuilt', place: null, after: ['migrate'] }
+  await openFolder({
+    'stacks.adapt': (input) => ({ ...adapt(input), source: { ...files, origin: fromFolder.origin } }),
+    'stacks.check': () => check({ services: [web] }),
+  })
+  expect(await screen.findByRole('row', { name: 'web built from ./api, waits for migrate' })).toBeVisible()
+  press('Show files')
+  expect(screen.getByText(/next deploy from the folder undoes/)).toBeVisible()
+  expect(screen.getByLabelText(PATH)).not.toHaveAttribute('aria-readonly')
+  press('api/Dockerfile')
+  expect(screen.getByLabelText('api/Dockerfile')).toHaveAttribute('aria-readonly', 'true')
 })
 
 it('plans only after the files match the choices', async () => {
@@ -225,7 +250,7 @@ it('switches between the translation and the files as written, and can bring bac
   await expectText('way: local')
   await typeText('# mine')
   press('Use files as written')
-  await expectText('build: .')
+  await hasText('build: .')
   fireEvent.click(await screen.findByText('Undo'))
   await expectText('# mine')
 })
@@ -261,39 +286,85 @@ const fromFolder = {
   variablesOf: 'r3',
 }
 
-it('reads a folder again with the stack’s files, profiles and variables', async () => {
-  const view = render('stacks/shop/edit?step=plan', deployed(fromFolder))
+const deployPlan = () => address.deployPlan('c1', 'shop').replace('/c/c1/', '')
+const readFromDisk = { 'stacks.readFolder': () => ({ ...project, origin: fromFolder.origin }) }
+
+it('reads the folder with the stack’s files, profiles and variables', async () => {
+  const view = render(deployPlan(), deployed(fromFolder))
   await screen.findByLabelText('Plan summary')
-  expect(screen.queryByText('Translate')).toBeNull()
-  fireEvent.click(screen.getByRole('button', { name: 'Read folder again' }))
-  await waitFor(() =>
-    expect(view.inputsOf('stacks.plan').at(-1)).toMatchObject({
-      source: { ...source(translated('local')), profiles: ['debug'], variablesOf: 'r3' },
-    }),
-  )
+  expect(view.inputsOf('stacks.plan')).toMatchObject([
+    { source: { ...source(translated('local')), profiles: ['debug'], variablesOf: 'r3' } },
+  ])
   expect(view.inputsOf('stacks.readFolder')).toEqual([{ path: '/srv/shop', compose: [PATH] }])
 })
 
-it('says what to do if the folder is gone', async () => {
-  render('stacks/shop/edit?step=plan&files=project', {
+it('says where the stack was deployed from if the folder is gone, and offers the saved files', async () => {
+  const view = render(deployPlan(), {
     ...deployed(fromFolder),
-    'stacks.readFolder': () => Promise.reject(new AppError('input.invalid', '/srv/shop does not exist.')),
+    'stacks.revisions': () => [revision({ author: 'mia@laptop' })],
+    'stacks.readFolder': () => Promise.reject(new AppError('input.invalid', 'It does not exist.')),
   })
-  expect(await screen.findByRole('alert')).toHaveTextContent(/does not exist.*on another computer/)
+  expect(await screen.findByRole('alert')).toHaveTextContent('mia@laptop deployed shop from /srv/shop.')
+  expect(view.inputsOf('stacks.plan')).toEqual([])
+  fireEvent.click(await screen.findByText('Use the saved files'))
+  await screen.findByLabelText('Plan summary')
 })
 
-it('changes the choices of a Git project at its deployed commit, and keeps its edits', async () => {
+it('plans the saved files of a stack that has no folder or branch', async () => {
+  const view = render(deployPlan(), deployed(project))
+  await screen.findByLabelText('Plan summary')
+  expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: project }])
+})
+
+it('reads the folder again after a failed first build, and keeps the choices', async () => {
+  const failed = operation({ id: 'build', state: 'failed' })
+  const view = await openFolder(
+    { ...readFromDisk, 'actions.run': () => failed, 'stacks.revisions': () => [] },
+    {},
+  )
+  await chooseShare()
+  press('Review and deploy')
+  await screen.findByLabelText('Plan summary')
+  fireEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+  await waitFor(() => expect(drafts.get(stackDraftKey('c1', 'shop'))).not.toBeNull())
+  view.unmount()
+  const retry = render(deployPlan(), { ...readFromDisk, 'stacks.revisions': () => [] })
+  await screen.findByLabelText('Plan summary')
+  expect(retry.inputsOf('stacks.readFolder')).toHaveLength(1)
+  expect(retry.inputsOf('stacks.plan')).toMatchObject([{ source: source(translated('nfs')) }])
+  expect(screen.queryByText('Draft discarded')).toBeNull()
+})
+
+it('reads the folder again if the user repeats a failed plan', async () => {
+  const view = await openFolder({
+    ...readFromDisk,
+    'stacks.revisions': () => [],
+    'stacks.plan': () => Promise.reject(new AppError('input.invalid', 'The Dockerfile was not found.')),
+  })
+  press('Review and deploy')
+  fireEvent.click(await screen.findByText('Plan again'))
+  await waitFor(() => expect(view.inputsOf('stacks.plan')).toHaveLength(2))
+  expect(view.inputsOf('stacks.readFolder')).toHaveLength(2)
+})
+
+it('plans the newest commit, and keeps its edits if a choice changes', async () => {
   const git = { url: 'https://git.test/shop.git', ref: 'main', path: '', commit: 'a'.repeat(40) }
   const edited = { ...source(`${translated('local', 'git')}# mine`), git }
-  const view = render('stacks/shop/edit', {
+  const newest = { ...git, commit: 'b'.repeat(40) }
+  const view = render(deployPlan(), {
     ...deployed(edited),
-    'stacks.readGit': ({ ref }) => ({ ...project, git: { ...git, ref } }),
+    'stacks.newestFiles': () => ({ source: { ...edited, git: newest }, conflicts: [] }),
+    'stacks.readGit': ({ ref }) => ({ ...project, git: { ...newest, ref } }),
   })
-  fireEvent.click(await screen.findByText('Change choices'))
+  await screen.findByLabelText('Plan summary')
+  expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: { git: newest } }])
+  press('Change choices')
   await chooseShare()
   await expectText('# merged')
-  expect(view.inputsOf('stacks.readGit')).toMatchObject([{ ref: git.commit }])
+  expect(view.inputsOf('stacks.readGit')).toMatchObject([{ ref: newest.commit }])
   const input = view.inputsOf('stacks.adapt').at(-1)
-  expect(input).toMatchObject({ source: { ...project, git } })
-  expect(JSON.stringify(input)).toContain(JSON.stringify(findSourceFile(edited, PATH)?.text))
+  expect(input).toMatchObject({ source: { ...project, git: newest } })
+  expect(JSON.stringify(view.inputsOf('stacks.adapt'))).toContain(
+    JSON.stringify(findSourceFile(edited, PATH)?.text),
+  )
 })

@@ -18,7 +18,7 @@ import {
   type PlanFinding,
 } from '../../../../shared/model/swarm/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useOperations } from '../../../api/clusterHooks.ts'
+import { useClusterSelect, useOperations } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { keys } from '../../../api/queries.ts'
 import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
@@ -63,6 +63,8 @@ export interface PlanStepProps {
   readonly onShow?: (place: ComposeLocation) => void
   /** Called when a button such as "Rename in file" edits the files. The parent must then update `planned`. */
   readonly onSource?: (source: StackSource) => void
+  /** Replaces `planned` with newly read files, instead of planning the same files again. */
+  readonly onReadAgain?: (() => void) | undefined
   /** The parent holds the chosen storage nodes, so that they outlive a visit to the editor. */
   readonly storageNodes?: StorageChoices
   readonly onStorageNodes?: (choices: StorageChoices) => void
@@ -73,9 +75,9 @@ export interface PlanStepProps {
 }
 
 const resolveChoices = [
-  { value: 'always', label: 'Resolve every image' },
-  { value: 'changed', label: 'Resolve changed images' },
-  { value: 'never', label: 'Do not resolve images' },
+  { value: 'always', label: 'Check every tag for a newer image' },
+  { value: 'changed', label: 'Check only the tags that changed' },
+  { value: 'never', label: 'Do not check the registry' },
 ]
 
 const isProminent = ({ severity, code }: PlanFinding): boolean =>
@@ -120,7 +122,8 @@ export function PlanStep(props: PlanStepProps) {
   const blocked = useDisabledReason()
   const planAgain = () => {
     run.reset()
-    refetch()
+    if (props.onReadAgain) props.onReadAgain()
+    else refetch()
   }
   // Only a commit still has the build inputs of an earlier deploy.
   const canRebuild =
@@ -139,6 +142,17 @@ export function PlanStep(props: PlanStepProps) {
   const findingProps = { files, stack, onShow }
   const notInFile = findings.find(({ code }) => code === 'plan.notInFile')
   const hasExtraServices = removes || notInFile !== undefined
+  const storage = plan !== null && (
+    <PlanStorage
+      plan={plan}
+      pending={isCurrent ? undefined : props.storageNodes}
+      onChange={(changed) => props.onStorageNodes?.({ ...props.storageNodes, ...changed })}
+    />
+  )
+  const hasOneNode = useClusterSelect(({ nodes }) => nodes.length === 1)
+  const isStorageSettled =
+    Object.keys(props.storageNodes ?? {}).length === 0 &&
+    (hasOneNode || plan?.storage?.every(({ isKept }) => isKept))
   const pruneCheckbox = (
     <Checkbox
       label="Remove services not in the file"
@@ -175,11 +189,7 @@ export function PlanStep(props: PlanStepProps) {
               }}
               {...findingProps}
             />
-            <PlanStorage
-              plan={plan}
-              pending={isCurrent ? undefined : props.storageNodes}
-              onChange={(changed) => props.onStorageNodes?.({ ...props.storageNodes, ...changed })}
-            />
+            {!isStorageSettled && storage}
             <PlanItems plan={plan} />
             {folded.length > 0 && (
               <Details label="Warnings about unchanged services">
@@ -189,11 +199,19 @@ export function PlanStep(props: PlanStepProps) {
           </>
         )}
         {hasExtraServices && pruneCheckbox}
+        {canRebuild && (
+          <Checkbox
+            label="Rebuild with fresh base images"
+            checked={rebuild}
+            onChange={(event) => setRebuild(event.currentTarget.checked)}
+          />
+        )}
         {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
         {(shouldAutoDeploy || autoDeploy.rule?.on) && record !== null && (
           <OutdatedHostNotice connectionId={connectionId} />
         )}
         <Details>
+          {isStorageSettled && storage}
           <PlanFindings
             title="Notes"
             findings={findings.filter((each) => !isProminent(each) && each !== notInFile)}
@@ -202,7 +220,7 @@ export function PlanStep(props: PlanStepProps) {
           <Select
             className={classes.resolve ?? ''}
             label="Images"
-            description="A resolved tag is pinned to its current digest, so every node runs the same image."
+            description="A checked tag is pinned to its current digest, so every node runs the same image."
             data={resolveChoices}
             value={choices.keepImages ? 'changed' : choices.resolveImage}
             onChange={(value) => {
@@ -211,13 +229,6 @@ export function PlanStep(props: PlanStepProps) {
             }}
           />
           {!hasExtraServices && pruneCheckbox}
-          {canRebuild && (
-            <Checkbox
-              label="Rebuild with fresh base images"
-              checked={rebuild}
-              onChange={(event) => setRebuild(event.currentTarget.checked)}
-            />
-          )}
           <CommandLine commands={plan?.commands ?? []} />
         </Details>
       </div>
@@ -356,7 +367,11 @@ interface PlanState {
  * triggers a new plan request.
  */
 type PlanInput =
-  | { readonly source: StackSource; readonly project?: ProjectOnNode | undefined }
+  | {
+      readonly source: StackSource
+      readonly project?: ProjectOnNode | undefined
+      readonly unedited?: StackSource['files'] | undefined
+    }
   | { readonly revision: string }
 
 function usePlan(
@@ -404,6 +419,7 @@ function usePlan(
               prepareStorage: true,
               ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild }),
               replacedProject: planned.project,
+              unedited: planned.unedited,
               storageNodes,
             },
             { signal },

@@ -1,5 +1,9 @@
 // Replaces `build` with an image, because Swarm cannot build. A project's builds move to its record.
-import { UNBUILT_IMAGE, type ProjectBuild } from '../../../../../shared/compose/projectRecord.ts'
+import {
+  describeContext,
+  UNBUILT_IMAGE,
+  type ProjectBuild,
+} from '../../../../../shared/compose/projectRecord.ts'
 import {
   dropKey,
   hasKey,
@@ -82,7 +86,7 @@ function refuseBuiltBase(context: RuleContext): void {
     hint: 'Make both images stages of one Dockerfile, and choose each stage with “target”.',
     switchable: false,
     ways: [
-      { id: 'refuse', label: 'Do not deploy the project' },
+      { id: 'refuse', label: 'Not decided (blocks the deploy)' },
       { id: 'accept', label: 'Use the image of that name in its registry or on the node' },
     ],
     report: ({ way }) => [way === 'accept' ? 'warning' : 'error', 'unsupported'],
@@ -101,7 +105,7 @@ export function adaptBuild(context: RuleContext): void {
     key: 'build',
     effect: ignored.length > 0 ? 'refused' : 'changed',
     title: isBuilt
-      ? `The image is built from ${expandVariables(context, build.context)}${ignored.length > 0 ? ` without these options: ${ignored.join(', ')}` : ''}`
+      ? `The image is built from ${describeContext(expandVariables(context, build.context))}${ignored.length > 0 ? ` without these options: ${ignored.join(', ')}` : ''}`
       : `The “build” section is replaced with the image ${image}`,
     reason: `Swarm does not build images${isBuilt ? ', so Swarmdeck builds them before it deploys' : ''}.`,
     switchable: false,

@@ -74,7 +74,7 @@ export function adaptUnrunnable(context: RuleContext): boolean {
             : `Leave ${name} out and run it with Compose, or ${isRemote ? 'clone the repository into the project' : `deploy it without ${needs}`}.`,
     switchable: false,
     ways: [
-      { id: 'refuse', label: 'Do not deploy the project' },
+      { id: 'refuse', label: 'Not decided (blocks the deploy)' },
       // A conversion takes the whole project down, so it must replace all of it.
       ...(context.stack.conversion ? [] : [{ id: 'omit', label: `Leave ${name} out` }]),
       ...(isRemote || context.stack.conversion ? [] : [{ id: 'accept', label: `Run it without ${needs}` }]),
