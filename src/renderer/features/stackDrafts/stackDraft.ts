@@ -9,6 +9,7 @@ import type {
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Draft, DraftKey } from '../../api/draftStore.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'
+import type { DomainValues } from './domainValues.ts'
 import type { RunningProject } from '../../../shared/model/swarm/runningProject.ts'
 
 /** How a draft's files were translated from a Compose project. */
@@ -40,6 +41,8 @@ export interface StackDraft {
   readonly baseBeforeDeploy?: string | undefined
   /** True if the files are still as they came from their source, so replacing them loses nothing. */
   readonly isUnedited?: boolean | undefined
+  /** The domains of a project that has no revision yet. */
+  readonly domains?: DomainValues | undefined
   /** The parts of a pasted Docker command that the files lack. */
   readonly skippedFlags?: ConvertedCommand['skipped'] | undefined
   /** The Compose project that the stack replaces. */

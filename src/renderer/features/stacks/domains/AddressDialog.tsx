@@ -4,17 +4,15 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { readRoute } from '../../../../shared/compose/projectDomains.ts'
 import { RUN_ONCE_LABEL, type Service } from '../../../../shared/model/swarm/service.ts'
-import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
 import { isRelay } from '../../../../shared/network/portRelay.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
 import { nameInFile } from '../plan/planLabels.ts'
+import { listSites } from './AddressPanel.tsx'
 import { DomainFields } from './DomainFields.tsx'
-import { toDomainOptions, type DomainValues } from './domainValues.ts'
-
-const TYPING_DELAY_MS = 600
+import { toDomainOptions, TYPING_DELAY_MS, type DomainValues } from '../../stackDrafts/domainValues.ts'
 
 interface AddressDialogProps {
   readonly connectionId: string
@@ -27,10 +25,9 @@ interface AddressDialogProps {
 
 export function AddressDialog({ connectionId, stack, services, revision, onClose }: AddressDialogProps) {
   const client = useClient()
-  const names = services
-    .filter(({ labels }) => !(RUN_ONCE_LABEL in labels) && !isRelay({ Labels: labels }))
-    .toSorted((a, b) => rank(b) - rank(a))
-    .map(({ name }) => nameInFile(stack, name))
+  const names = listSites(
+    services.filter(({ labels }) => !(RUN_ONCE_LABEL in labels) && !isRelay({ Labels: labels })),
+  ).map((name) => nameInFile(stack, name))
   const routed = services.flatMap(({ name, labels }) => {
     const text = readRoute(name, labels)?.domains.join(', ')
     return text === undefined ? [] : { service: nameInFile(stack, name), text, port: '' }
@@ -75,6 +72,3 @@ export function AddressDialog({ connectionId, stack, services, revision, onClose
     </ActionForm>
   )
 }
-
-/** The likeliest website comes first. */
-const rank = (service: Service): number => (isDatabaseImage(service) ? -1 : service.ports.length)

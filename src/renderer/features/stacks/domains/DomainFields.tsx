@@ -5,7 +5,7 @@ import { useCluster } from '../../../api/clusterHooks.ts'
 import { monoText } from '../../../ui/form/inputProps.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
-import { splitDomains, type DomainRow, type DomainValues } from './domainValues.ts'
+import { splitDomains, type DomainRow, type DomainValues } from '../../stackDrafts/domainValues.ts'
 
 interface DomainFieldsProps {
   /** The services' names in the file. */

@@ -18,6 +18,8 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { formatPlural, formatBytes } from '../../../ui/format.ts'
 import { withoutOriginalPlace } from '../withoutOriginalPlace.ts'
+import { AddressPanel } from '../domains/AddressPanel.tsx'
+import { toDomainOptions } from '../../stackDrafts/domainValues.ts'
 import { DriftNotice } from '../DriftNotice.tsx'
 import { SideBySideDiff } from './SideBySideDiff.tsx'
 import { TranslationPanel } from './TranslationPanel.tsx'
@@ -108,6 +110,7 @@ export function EditStep(props: EditStepProps) {
     source,
   )
   const nameError = validateName(stack ?? draft.name, allowedStacks)
+  const [domainError] = Object.values((draft.domains && toDomainOptions(draft.domains).errors) ?? {})
   const showLocation = (location: ComposeLocation) =>
     onJump({ file: location.file, line: location.line, column: location.column })
   const updateSource = (next: StackSource, pathToOpen?: string) => {
@@ -116,8 +119,8 @@ export function EditStep(props: EditStepProps) {
   }
   const plan = () => {
     setNameTouched(true)
-    if (nameError === null) onPlan()
-    else nameInput.current?.focus()
+    if (nameError !== null) nameInput.current?.focus()
+    else if (domainError === undefined) onPlan()
   }
   const translate = () => {
     onShowFiles(false)
@@ -205,7 +208,10 @@ export function EditStep(props: EditStepProps) {
             )}
             {isChanged && <DiscardMenu isNew={stack === null} onDiscard={onDiscard} />}
             <DisabledReason
-              reason={roleDisabledReason ?? (isNameTouched || stack !== null ? nameError : null)}
+              reason={
+                roleDisabledReason ??
+                (isNameTouched || stack !== null ? (nameError ?? domainError ?? null) : null)
+              }
             >
               <Button leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />} onClick={plan}>
                 Review and deploy
@@ -279,6 +285,13 @@ export function EditStep(props: EditStepProps) {
           {showsServices ? (
             <div className={classes.overview}>
               <ServicesPanel source={source} services={check?.services} />
+              {!starting?.revision && !draft.project && (
+                <AddressPanel
+                  services={check?.services ?? []}
+                  values={draft.domains}
+                  onChange={(domains) => onDraft({ ...draft, domains })}
+                />
+              )}
               {variablePanels}
             </div>
           ) : (

@@ -61,7 +61,12 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
     await startDraft(
       drafts.open(stackDraftKey(connectionId, name)),
       // A conversion cannot be translated again, because its Compose project no longer runs.
-      { name, source: deployed.source, translation: deployed.project ? undefined : deployed.translation },
+      {
+        name,
+        source: deployed.source,
+        translation: deployed.project ? undefined : deployed.translation,
+        domains: deployed.domains,
+      },
       () => void navigate(address.editStack(connectionId, name)),
       operation,
     )
@@ -134,6 +139,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     [starting?.version, stack],
   )
   const currentDraft: StackDraft | null = state.isLoaded ? (value ?? initialDraft) : null
+  // A revision has the domains, and they may have changed since. Traefik's setup may still need the email.
+  const domains = value?.domains && (starting?.revision ? { ...value.domains, rows: [] } : value.domains)
   const isOutdated = value?.base !== undefined && starting !== null && value.base !== starting.version
   const showDraft = () => void navigate(address.editStack(connectionId, stack))
   const wantsProject = search.get('files') === 'project'
@@ -162,7 +169,13 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   })
   // Replaces the draft with the latest files from Git, the template or the project's folder.
   const replaceFiles = async (read: Pick<StackDraft, 'source' | 'translation'> | null) => {
-    const next = read && { name: stack, source: read.source, translation: read.translation, isUnedited: true }
+    const next = read && {
+      name: stack,
+      source: read.source,
+      translation: read.translation,
+      domains,
+      isUnedited: true,
+    }
     // `readOrigin` keeps the choices and variables, so there is nothing to undo.
     if (next && wantsProject && value?.translation && !hasEdits(value) && !isOutdated) draft.replace(next)
     else if (next) await startDraft(draft, next, showDraft)
@@ -243,7 +256,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     <StackEditorSteps
       connectionId={connectionId}
       stack={stack}
-      draft={currentDraft}
+      draft={domains ? { ...currentDraft, domains } : currentDraft}
       starting={starting}
       isChanged={value !== null}
       blockedReason={
@@ -297,6 +310,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               name: stack,
               source: value.source,
               translation: value.translation,
+              domains,
               isUnedited: value.translation === undefined ? value.isUnedited : undefined,
               baseBeforeDeploy: value.base,
             },

@@ -46,6 +46,7 @@ import { PlanFindings } from './PlanFindings.tsx'
 import { PlanItems } from './PlanItems.tsx'
 import { PlanStorage } from './PlanStorage.tsx'
 import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import { toDomainOptions, type DomainValues } from '../../stackDrafts/domainValues.ts'
 
 export interface PlanStepProps {
   readonly connectionId: string
@@ -371,6 +372,7 @@ type PlanInput =
       readonly source: StackSource
       readonly project?: ProjectOnNode | undefined
       readonly unedited?: StackSource['files'] | undefined
+      readonly domains?: DomainValues | undefined
     }
   | { readonly revision: string }
 
@@ -394,6 +396,8 @@ function usePlan(
     .map(({ startedAt }) => startedAt)
     .toSorted()
     .at(-1)
+  const domainOptions =
+    'source' in planned && planned.domains ? toDomainOptions(planned.domains).data : undefined
   const query = useQuery({
     queryKey: [
       ...keys.stack(connectionId, stack),
@@ -405,6 +409,7 @@ function usePlan(
       storageNodes,
       lastVolumeCreation,
       rebuild,
+      domainOptions,
     ],
     queryFn: ({ signal }) =>
       'source' in planned
@@ -420,6 +425,7 @@ function usePlan(
               ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild }),
               replacedProject: planned.project,
               unedited: planned.unedited,
+              ...(isProject && domainOptions),
               storageNodes,
             },
             { signal },

@@ -1,6 +1,6 @@
 // The values of the domain fields, and the options for a plan that they stand for.
-import { domainOptions, type DomainOptions } from '../../../../shared/compose/projectDomains.ts'
-import { validate, type Validated } from '../../../ui/form/validation.ts'
+import { domainOptions, type DomainOptions } from '../../../shared/compose/projectDomains.ts'
+import { validate, type Validated } from '../../ui/form/validation.ts'
 
 export interface DomainRow {
   /** The service's name in the file. */
@@ -15,6 +15,8 @@ export interface DomainValues {
   readonly rows: readonly DomainRow[]
   readonly email: string
 }
+
+export const TYPING_DELAY_MS = 600
 
 export const splitDomains = (text: string): string[] =>
   text
