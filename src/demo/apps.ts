@@ -12,6 +12,7 @@ import type {
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 import type { Service } from '../shared/model/swarm/service.ts'
+import { SIMULATED_BUILD } from '../shared/swarm/demoNode.ts'
 import { DAY_MS } from '../shared/util/unitSizes.ts'
 
 /** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
@@ -64,6 +65,7 @@ const demoBuilds = (apps: readonly App[]): AppBuild[] =>
 
 /** Typical output of a Node.js build. */
 const buildLines = [
+  SIMULATED_BUILD,
   '[build 1/6] FROM node:24-slim',
   'CACHED',
   '[build 4/6] RUN npm ci',

@@ -5,23 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { toSocketPath } from '../shared/text/localPath.ts'
 import { createEngineServer } from './http/server.ts'
-import { startSimulation } from './simulation.ts'
+import { startSimulation, type SimulationOptions } from './simulation.ts'
 
-export interface DemoEngineOptions {
-  readonly nodes: number
-  readonly services: number
-  /** Returns the hostname for a node number, starting at 1. Default: `demo-node1`, `demo-node2` and so on. */
-  readonly hostname?: (number: number) => string
+export interface DemoEngineOptions extends Omit<SimulationOptions, 'now'> {
   /** Default: a socket in a new private folder, or a named pipe with a random name on Windows. */
   readonly socketPath?: string
-  /** The same seed gives the same swarm. */
-  readonly seed?: number
-  /** A multiplier: 2 runs the simulation twice as fast. */
-  readonly speed?: number
-  /** Whether tasks fail at random. Default: true. */
-  readonly randomEvents?: boolean
-  /** See `tour.ts`. Default: false. */
-  readonly isTour?: boolean
 }
 
 export interface DemoEngine {

@@ -1,5 +1,6 @@
 // The simulated swarm: its state, orchestrator and clock. Independent of HTTP.
 import { Clock } from './clock.ts'
+import type { DemoBuild } from './http/buildRoutes.ts'
 import { seededRandom } from './random.ts'
 import { demoIncidents, seedSwarm } from './seed/seed.ts'
 import { Cluster } from './swarm/cluster.ts'
@@ -11,6 +12,7 @@ export interface SimulationOptions {
   readonly services: number
   /** Returns the hostname for a node number, starting at 1. Default: `demo-node1`, `demo-node2` and so on. */
   readonly hostname?: (number: number) => string
+  /** The same seed gives the same swarm. */
   readonly seed?: number
   /** A multiplier: 2 runs the simulation twice as fast. */
   readonly speed?: number
@@ -18,11 +20,13 @@ export interface SimulationOptions {
   readonly randomEvents?: boolean
   /** See `tour.ts`. Default: false. */
   readonly isTour?: boolean
+  /** Replaces the wait of each build. A rejection fails the build. */
+  readonly onBuild?: ((build: DemoBuild) => Promise<unknown>) | undefined
   /** The time on the simulated clock when `startSimulation` returns, in epoch milliseconds. */
   readonly now: number
 }
 
-export interface Simulation {
+export interface Simulation extends Pick<SimulationOptions, 'onBuild'> {
   readonly cluster: Cluster
   readonly orchestrator: Orchestrator
   advance(now: number): void
@@ -40,5 +44,5 @@ export function startSimulation(options: SimulationOptions): Simulation {
   for (const service of cluster.services.values()) orchestrator.reconcile(service)
   if (options.randomEvents ?? true) scheduleIncidents(cluster, orchestrator, demoIncidents)
   clock.advance(options.now)
-  return { cluster, orchestrator, advance: (now) => clock.advance(now) }
+  return { cluster, orchestrator, onBuild: options.onBuild, advance: (now) => clock.advance(now) }
 }

@@ -181,7 +181,7 @@ test('changes nothing if a build fails or is interrupted', async () => {
   const [build, interrupt] = [holdBuild(), new AbortController()]
   void build.started.then(() => interrupt.abort())
   expect(await run(1, 'up', { interrupt: interrupt.signal })).toContain('Interrupted. Nothing was changed.')
-  expect([engine.countImages(), await countRevisions()]).toEqual([0, 0])
+  expect([await engine.countImages(), await countRevisions()]).toEqual([0, 0])
 })
 
 test('does not give an image the name of files that changed during its build', async () => {
@@ -220,7 +220,7 @@ test('keeps the images of five revisions', async () => {
     write({ 'page.txt': page })
     await run(0, 'up')
   }
-  expect(engine.countImages()).toBe(5)
+  expect(await engine.countImages()).toBe(5)
   await run(0, 'rollback shop 2')
   expect(engine.builds).toHaveLength(6)
 })

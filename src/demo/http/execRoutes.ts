@@ -289,12 +289,10 @@ export function startTerminal(
   }
   if (exec !== undefined && !exec.tty) return consumeInput(exec, socket)
   if (exec === undefined || exec.task === null) {
-    const [status, text] = request.url?.endsWith('/session')
-      ? ['501 Not Implemented', 'the demo swarm cannot build images. To build, connect to a real swarm']
-      : ['404 Not Found', 'page not found']
-    const message = JSON.stringify({ message: text })
+    // This includes a BuildKit session, so a build sends its context as an archive.
+    const message = JSON.stringify({ message: 'page not found' })
     socket.end(
-      `HTTP/1.1 ${status}\r\nContent-Type: application/json\r\nContent-Length: ${message.length}\r\n\r\n${message}`,
+      `HTTP/1.1 404 Not Found\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: ${message.length}\r\n\r\n${message}`,
     )
     return
   }

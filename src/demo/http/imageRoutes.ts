@@ -1,10 +1,13 @@
 // Images, build cache and disk usage on each demo node.
-import type { DemoNode } from '../swarmObjectSchemas.ts'
+import { parseBuiltImage } from '../../shared/apps/localImages.ts'
+import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { isBuildNode, imageId, getLeftovers, type DemoImage } from '../seed/unusedImagesAndContainers.ts'
 import type { Cluster } from '../swarm/cluster.ts'
+import { findBuiltImage, listBuiltImages } from './buildRoutes.ts'
 import { listContainers } from './containerListRoutes.ts'
+import { readFilters } from './filters.ts'
 import type { Route } from './router.ts'
 import { volumesOf } from './volumeRoutes.ts'
 
@@ -30,7 +33,14 @@ export const imageRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/images/json',
-    handle: ({ simulation, localNode }) => ({ json: imagesOf(simulation.cluster, localNode) }),
+    handle: ({ simulation, localNode, query }) => {
+      const filters = readFilters(query.get('filters'), ['reference'])
+      const matches = ({ RepoTags }: DemoImageRecord) =>
+        filters.some('reference', (pattern) =>
+          RepoTags.some((tag) => new RegExp(`^${pattern.replaceAll('*', '[^/]*')}(:|$)`).test(tag)),
+        )
+      return { json: imagesOf(simulation.cluster, localNode).filter(matches) }
+    },
   },
   {
     method: 'POST',
@@ -51,6 +61,17 @@ export const imageRoutes: readonly Route[] = [
     path: '/images/**',
     handle: ({ simulation: { cluster }, localNode, params }) => {
       const name = params[0] ?? ''
+      const built = findBuiltImage(cluster, name)
+      const isUsed = ({ spec, state }: DemoTask) =>
+        state === 'running' && imageId(spec.ContainerSpec?.Image ?? '') === built?.Id
+      if ([...cluster.tasks.values()].some(isUsed))
+        throw new DockerApiError(
+          409,
+          `conflict: unable to delete ${name} - image is being used by a running container`,
+        )
+      for (const tag of cluster.builtImages.has(name) ? [name] : (built?.RepoTags ?? []))
+        cluster.builtImages.delete(tag)
+      if (built !== undefined) return { json: [{ Untagged: name }] }
       const found = imagesOf(cluster, localNode).find(
         ({ Id, RepoTags, RepoDigests }) =>
           Id === name || Id.startsWith(`sha256:${name}`) || [...RepoTags, ...RepoDigests].includes(name),
@@ -106,6 +127,7 @@ function diskOf(cluster: Cluster, localNode: DemoNode | undefined): Disk {
 function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageRecord[] {
   const { pulled, removed } = diskOf(cluster, localNode)
   for (const { Image } of listContainers(cluster, localNode, true)) {
+    if (parseBuiltImage(Image) !== null) continue
     const created = Date.parse(cluster.swarm.createdAt) / 1000 + (hash32(Image, 4) % 39) * 86_400
     pulled.set(imageId(Image), { name: Image, id: imageId(Image), created })
   }
@@ -115,7 +137,7 @@ function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageR
     ...pulled,
     ...leftovers.filter(({ id }) => !removed.has(id)).map((each) => [each.id, each] as const),
   ])
-  return [...all.values()].map(({ name, id, created }) => {
+  const records = [...all.values()].map(({ name, id, created }) => {
     const [tagged = '', digest] = name.split('@')
     const size = 20_000_000 + (hash32(tagged.replace(/:[^:/]*$/, ''), 1) % 480_000_000)
     return {
@@ -130,6 +152,7 @@ function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageR
       Size: size + (hash32(name, 2) % 4_000_000),
     }
   })
+  return [...records, ...listBuiltImages(cluster)]
 }
 
 /** Only the node that builds the demo's images has a build cache. */

@@ -10,6 +10,7 @@ import { engineVersion } from '../seed/nodes.ts'
 import type { Simulation } from '../simulation.ts'
 import { MAX_API_VERSION } from './systemResponses.ts'
 import { writeRoutes } from './writeRoutes.ts'
+import { buildRoutes } from './buildRoutes.ts'
 import { containerRoutes } from './containerRoutes.ts'
 import { eventRoutes } from './events.ts'
 import { execRoutes, startTerminal } from './execRoutes.ts'
@@ -85,6 +86,7 @@ export function createEngineServer(simulation: Simulation, now: () => number): S
     ...containerRoutes,
     ...hostRoutes,
     ...imageRoutes,
+    ...buildRoutes,
     ...execRoutes,
     ...volumeRoutes,
     ...secretRoutes,

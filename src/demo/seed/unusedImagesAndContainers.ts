@@ -1,4 +1,5 @@
 // Old images and stopped containers on the demo's nodes, left over from earlier versions and builds.
+import { isLocalImage } from '../../shared/apps/localImages.ts'
 import { DAY_MS } from '../../shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
@@ -45,7 +46,7 @@ const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string,
   auth_db: [['15.8-alpine', null]],
 }
 
-export const imageId = (name: string): string => digestOf(`image ${name}`)
+export const imageId = (name: string): string => /_build@(.+)/.exec(name)?.[1] ?? digestOf(`image ${name}`)
 
 export function getLeftovers(
   cluster: Cluster,
@@ -58,7 +59,7 @@ export function getLeftovers(
   for (const [service, versions] of Object.entries(EARLIER_TAGS)) {
     const found = cluster.services.get(cluster.serviceIdByName.get(service) ?? '')
     const currentImage = found?.Spec.TaskTemplate.ContainerSpec?.Image?.split('@')[0]
-    if (found === undefined || currentImage === undefined) continue
+    if (found === undefined || currentImage === undefined || isLocalImage(currentImage)) continue
     const repository = currentImage.replace(/:[^:/]*$/, '')
     for (const [tag, days] of versions) {
       const chance = hash32(`${node.Description.Hostname} ${service} ${tag}`, 3)

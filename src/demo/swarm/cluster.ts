@@ -52,6 +52,8 @@ export class Cluster {
   readonly openPorts = new Set<string>()
   /** The addresses that may reach the swarm ports, by node ID. Null allows every address. */
   readonly allowLists = new Map<string, Record<'saved' | 'active', string[] | null>>()
+  /** The IDs of built images by tag. */
+  readonly builtImages = new Map<string, string>()
   readonly pausedContainerIds = new Set<string>()
   /** Tasks that are waiting to be assigned to a node. */
   readonly pending = new Set<DemoTask>()

@@ -7,6 +7,8 @@ export const TUNNEL_ADDRESS = `127.0.0.1:${TUNNEL_PORT}`
 
 export const localImageName = (name: string): string => `${TUNNEL_ADDRESS}/${name}`
 
+export const isLocalImage = (image: string): boolean => image.startsWith(localImageName(''))
+
 /**
  * The label that marks a node as having a version's image. The app's tasks are constrained to such nodes.
  * Each commit has its own key. With one shared key, a new version would overwrite the value, and Docker would

@@ -2,3 +2,5 @@
 export const demoNodeHeader = 'swarmdeck-demo-node'
 
 export const DEMO_IS_OFFLINE = 'The demo does not connect to real servers'
+
+export const SIMULATED_BUILD = 'This build is simulated. The demo does not run the Dockerfile.'

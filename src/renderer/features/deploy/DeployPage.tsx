@@ -32,6 +32,7 @@ import { useDraft } from '../drafts/useDraft.ts'
 import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import { getDroppedPath, selectionFromDrop } from '../stacks/editor/readFiles.ts'
 import { RepositoryForm } from '../stacks/editor/RepositoryForm.tsx'
+import { SampleProjectNotice } from '../stacks/SampleProjectNotice.tsx'
 import { templateKey, type TemplateForm } from '../stacks/templates/templateForm.ts'
 import { TemplatePane } from '../stacks/templates/TemplatePane.tsx'
 import { recognizeInput } from './recognizeInput.ts'
@@ -169,6 +170,7 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
               onGitStack={setGitStack}
             />
           </div>
+          {text === '' && <SampleProjectNotice />}
           {forms.reading.error !== null && <ErrorNotice error={errorData(forms.reading.error)} />}
           {gitStack !== null && (
             <RepositoryForm

@@ -73,7 +73,9 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
         const isPushed = parseBuiltImage(image) === null
         const login = isPushed ? await tools.logins(image) : null
         yield* buildOnNode({ nodeId: node.id, image, login, build }, tools, stop)
-        return { state: 'done', detail: isPushed ? 'Built and pushed' : 'Built', facts: { sentBytes } }
+        const { simulated } = await tools.nodeHost(node.id, stop)
+        const detail = simulated ? 'Simulated' : isPushed ? 'Built and pushed' : 'Built'
+        return { state: 'done', detail, facts: { sentBytes } }
       } catch (error) {
         if (stop.aborted) return { state: 'stopped' }
         throw withPrefix(error, `The build of ${services} failed.`)
