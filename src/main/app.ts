@@ -134,7 +134,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     previewTools,
   })
   const run: RunAction = (...args) => operations.operations.run(...args)
-  const activity = createActivityFeature(core)
+  const activity = createActivityFeature(core, (id): Promise<void> =>
+    stacks.unfinishedDeploys.ensureChecked(id),
+  )
   const metrics = createMetricsFeature(core, {
     activity: activity.activity,
     measurePrune: async (id, nodeId, signal) =>
@@ -342,6 +344,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
         follow: (feed, engine) => {
           const stops = [
             stacks.sharedHistory.follow(id, feed),
+            stacks.unfinishedDeploys.follow(id, feed),
             alwaysOn.follow(id, feed),
             demoRules.follow(id, feed),
             recorder.follow(feed, engine),

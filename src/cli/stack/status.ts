@@ -19,8 +19,11 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const live = revisions.filter((each) => each.live)
   if (stack !== '') report.revisions = live
   const ids = new Set(services.map(({ id }) => id))
-  const isRelevant = ({ kind, link }: HealthReason) =>
-    stack === '' || kind === 'quorumLost' || ids.has(link?.id ?? '')
+  const isRelevant = ({ kind, link, subject }: HealthReason) =>
+    stack === '' ||
+    kind === 'quorumLost' ||
+    ids.has(link?.id ?? '') ||
+    (kind === 'deployIncomplete' && subject === stack)
   const [reasons, ongoing] = [cluster.reasons.filter(isRelevant), cluster.ongoing.filter(isRelevant)]
   const worst = reasons.find(({ severity }) => severity === 'critical') ?? reasons[0]
   const overall = stack === '' ? cluster.overall : (worst?.severity ?? 'healthy')
@@ -38,7 +41,8 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   if (stack !== '') report.services = rows
 
   const isUpdating =
-    overall === 'healthy' && ongoing.some(({ kind }) => kind === 'serviceUpdating' || kind === 'rolledBack')
+    overall === 'healthy' &&
+    ongoing.some(({ kind }) => ['serviceUpdating', 'rolledBack', 'deployIncomplete'].includes(kind))
   const width = Math.max(0, ...services.map(({ name }) => name.length))
   terminal.out(
     {

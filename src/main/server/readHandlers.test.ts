@@ -75,6 +75,7 @@ const createClusterHandlers = () =>
       containerEnd: () => Promise.reject(new Error('unused')),
       log: () => {},
     }),
+    async () => {},
   )
 const createNodeHandlers = () =>
   nodesHandlers({

@@ -18,8 +18,14 @@ export function serviceSeverity({
   mode,
   running,
   overdue,
-}: Pick<Service, 'health' | 'mode' | 'running' | 'overdue'>): 'degraded' | 'critical' | null {
+  reason,
+}: Pick<Service, 'health' | 'mode' | 'running' | 'overdue'> & Partial<Pick<Service, 'reason'>>):
+  | 'degraded'
+  | 'critical'
+  | null {
   if (health === 'crashLooping') return 'critical'
+  // A failed job is not an outage.
+  if (reason?.final === true) return 'degraded'
   // A service with no running tasks is critical, even during an update.
   if (!isJob({ mode }) && running === 0 && overdue > 0) return 'critical'
   return health === 'degraded' || health === 'paused' ? 'degraded' : null

@@ -42,7 +42,10 @@ export type ClusterInfo = z.infer<typeof clusterInfo>
 export const healthReason = z.object({
   severity: z.enum(['degraded', 'critical']),
   kind: findingKind,
-  /** Identifies the affected object if `link` is null. For a network share, this is the share's server or volume. */
+  /**
+   * Identifies the affected object if `link` is null. For a network share, this is the share's server or volume. For
+   * an incomplete deploy or a failed migration, it is the stack.
+   */
   subject: z.string().optional(),
   /** The component that is failing. Set if `kind` is `siteDown` or `siteCertificate`. */
   cause: siteCause.optional(),

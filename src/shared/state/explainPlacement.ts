@@ -1,5 +1,7 @@
 // Explains why a service's tasks cannot be placed, and suggests fixes. Every node is checked against every
 // placement rule. The nodes that come closest to being eligible are listed first.
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '../apps/missingImage.ts'
+import { isImageConstraint } from '../swarm/imageConstraint.ts'
 import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from '../swarm/constraintMatch.ts'
 import { findPinnedNodeReference, nodeBoundSources } from '../swarm/lostNode.ts'
@@ -43,7 +45,10 @@ export interface PlacementRemedy {
     /** The action to run, or the page to open. */
     readonly does:
       | ActionInput
-      | { readonly open: 'node' | 'service' | 'logs' | 'files' | 'edit' | 'restore'; readonly name: string }
+      | {
+          readonly open: 'node' | 'stack' | 'service' | 'logs' | 'files' | 'edit' | 'restore'
+          readonly name: string
+        }
   }
 }
 
@@ -89,7 +94,10 @@ export function explainPlacement(
     (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
   const specific =
-    explainRejoin(service, nodes) ?? explainStuckTask(service, sorted) ?? explainPlatform(service, sorted)
+    explainRejoin(service, nodes) ??
+    explainStuckTask(service, sorted) ??
+    explainMissingImage(service, sorted, services) ??
+    explainPlatform(service, sorted)
   return {
     cause: specific?.cause ?? null,
     rules: filterColumns(all).map(({ label }) => label),
@@ -160,7 +168,8 @@ function explainRejoin(service: Service, nodes: readonly SwarmNode[]): Explanati
       remedies: [check, recoveryRemedy(old.id, hostname)],
     }
   }
-  const unmet = constraints.filter((each) => !meetsConstraints(node, [each]))
+  const unmet = constraints.filter((each) => !isImageConstraint(each) && !meetsConstraints(node, [each]))
+  if (unmet.length === 0) return null
   const missing = Object.entries(old.labels).filter(([key]) => unmet.some((each) => labelKeyOf(each) === key))
   if (missing.length > 0)
     return {
@@ -253,6 +262,25 @@ function explainStuckTask(service: Service, candidates: readonly Candidate[]): E
       ...suggestRollback(service),
     ],
   }
+}
+
+function explainMissingImage(
+  service: Service,
+  candidates: readonly Candidate[],
+  services: ReadonlyMap<string, Service>,
+): Explanation | null {
+  const { name, stack, constraints } = service
+  const cause = findMissingImage(
+    constraints,
+    candidates.map(({ node }) => node),
+  )
+  if (cause === null) return null
+  const button =
+    stack === null
+      ? openService(name)
+      : { label: `Open ${stack}`, does: { open: 'stack', name: stack } as const }
+  const deploy = { title: 'Deploy again', detail: MISSING_IMAGE_REMEDY, button }
+  return { cause, remedies: [deploy, ...suggestRemedies(service, candidates, services)] }
 }
 
 /** Explains an image that runs on none of the nodes that the constraints allow. */

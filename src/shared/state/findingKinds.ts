@@ -39,6 +39,11 @@ export const FINDING_KINDS = {
   dataLeft: { ongoing: 'idle', condition: 'a service runs without its data' },
   dataNotInVolume: { ongoing: 'idle', condition: 'a database’s data is not in its volume' },
   updatePaused: { ongoing: 'idle', condition: 'a service update stopped' },
+  deployIncomplete: {
+    ongoing: 'busy',
+    condition: 'a deploy did not create all services',
+    noAlert: 'The user or the pipeline sees the deploy end, and “Deploy failed” reports a failure.',
+  },
   diskFull: { ongoing: 'idle', condition: 'a disk is nearly full', noAlert: '“Disk filling” fires earlier.' },
   shareHung: { ongoing: 'idle', condition: 'a network share is not responding' },
   shareSplit: { ongoing: 'idle', condition: 'a volume points to more than one share' },

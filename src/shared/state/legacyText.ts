@@ -1,5 +1,6 @@
 // Reads typed fields, and falls back to the display text of releases that lacked them. Journals, stored rows
 // and an older always-on host still have that wording, so never update it here.
+import type { StackRevision } from '../model/swarm/stack.ts'
 import type { Operation, OperationStep, StepFacts } from './operation.ts'
 import type { Problem } from './problem.ts'
 
@@ -30,6 +31,27 @@ export function getStepMachine({ facts, title }: OperationStep, names: ReadonlyM
 
 export const getLinks = ({ links, log }: Pick<Operation, 'links' | 'log'>): string | undefined =>
   links ?? /^Open http.*/.exec(log.at(-1)?.text ?? '')?.[0]
+
+/** Whether an unfinished deploy is known to have created the service. The lists in its result are shortened. */
+export function wasCreated(
+  { outcome, detail }: Pick<StackRevision, 'outcome' | 'detail'>,
+  service: string,
+): boolean {
+  const readList = (label: string): string[] =>
+    new RegExp(`${label}: (.+?)(?:\\. |\\.?$)`).exec(detail)?.[1]?.split(/, | and /) ?? []
+  const applied = readList('Applied')
+  if (applied.length === 0)
+    return (
+      ['failed', 'rolledBack'].includes(outcome) &&
+      !detail.includes('Nothing was applied') &&
+      !readList('Not applied').includes(service)
+    )
+  const step = `create ${service}`
+  return (
+    applied.includes(step) ||
+    (/^\d+ more$/.test(applied.at(-1) ?? '') && !readList('Not started').includes(step))
+  )
+}
 
 /** @param detail the result of a failed restore test that has no error code */
 export const blamesPassphrase = (detail: string): boolean => detail.startsWith('The passphrase of ')

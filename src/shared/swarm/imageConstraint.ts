@@ -6,3 +6,7 @@ export const imageLabelPrefix = 'swarmdeck.app.'
 /** Whether the constraint limits a service to the nodes that have such an image. */
 export const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
+
+/** The label means nothing to the user, and adding it by hand would claim an image that the node lacks. */
+export const describeConstraints = (constraints: readonly string[]): string[] =>
+  constraints.map((each) => (isImageConstraint(each) ? 'has the built image' : each))

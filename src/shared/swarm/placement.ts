@@ -7,6 +7,7 @@ import {
   meetsConstraints,
   architectureAliases,
 } from './constraintMatch.ts'
+import { isImageConstraint } from './imageConstraint.ts'
 import type { SwarmNode } from '../model/swarm/node.ts'
 import type { PublishedPort, Service } from '../model/swarm/service.ts'
 import type { Task } from '../model/swarm/task.ts'
@@ -142,6 +143,13 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
     },
     ...constraints.map((constraint): PlacementRule => {
       const isMet = compileConstraint(constraint)
+      if (isImageConstraint(constraint))
+        return {
+          obstacle: 'constraints',
+          label: 'Built image',
+          fails: (node) =>
+            isMet(node) ? null : { has: 'missing', why: `${node.hostname} lacks the built image` },
+        }
       return {
         obstacle: 'constraints',
         label: constraintLabel(constraint),

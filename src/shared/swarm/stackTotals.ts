@@ -1,6 +1,6 @@
 // Summarizes a stack for both the UI and the REST API.
 import type { Network } from '../model/swarm/network.ts'
-import { isJob, type Service, type ServiceHealth } from '../model/swarm/service.ts'
+import { runsToCompletion, type Service, type ServiceHealth } from '../model/swarm/service.ts'
 import { isStackStopped } from '../model/swarm/stoppedService.ts'
 
 /** A stack's health is the health of its least healthy service, according to this order. */
@@ -17,7 +17,7 @@ const worstFirst: readonly ServiceHealth[] = [
 ]
 
 export interface StackTotals {
-  /** The number of running tasks. Jobs are not counted, because their tasks are expected to exit. */
+  /** The number of running tasks. Jobs and migrations are not counted, because their tasks are expected to exit. */
   readonly running: number
   readonly desired: number
   readonly health: ServiceHealth
@@ -26,15 +26,22 @@ export interface StackTotals {
 }
 
 /** The services and networks must belong to a single stack. */
-export function stackTotals(services: readonly Service[], networks: readonly Network[]): StackTotals {
-  const longRunning = services.filter((service) => !isJob(service))
+export function stackTotals(
+  services: readonly Service[],
+  networks: readonly Network[],
+  isIncomplete = false,
+): StackTotals {
+  const longRunning = services.filter((service) => !runsToCompletion(service))
   const times = [...services.map(({ updatedAt }) => updatedAt), ...networks.map(({ createdAt }) => createdAt)]
   return {
     running: longRunning.reduce((total, service) => total + service.running, 0),
     desired: longRunning.reduce((total, service) => total + service.desired, 0),
     health: isStackStopped(services)
       ? 'stopped'
-      : (worstFirst.find((health) => services.some((service) => service.health === health)) ?? 'stopped'),
+      : (worstFirst.find(
+          (health) =>
+            (isIncomplete && health === 'degraded') || services.some((service) => service.health === health),
+        ) ?? 'stopped'),
     updatedAt: times.sort().at(-1) ?? '',
   }
 }

@@ -68,6 +68,21 @@ export interface ClusterState {
   readonly backups?: ServiceBackups | null
   /** The IDs of the services whose backup is old and has no schedule. */
   readonly outdatedBackups?: readonly string[] | undefined
+  /** Undefined until the first check. */
+  readonly unfinishedDeploys?: readonly UnfinishedDeploy[] | undefined
+}
+
+/** A stack's last deploy, which is running or did not succeed. */
+export interface UnfinishedDeploy {
+  readonly stack: string
+  readonly revision: number
+  readonly isRunning: boolean
+  /** The names of the services that it was to change. */
+  readonly changed: readonly string[]
+  /** The services that it was to create, except those that it is known to have created. */
+  readonly notCreated: readonly string[]
+  /** The revision that ran before it. */
+  readonly replaces: number | undefined
 }
 
 /** A node whose ID several servers use. */

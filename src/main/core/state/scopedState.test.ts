@@ -21,6 +21,7 @@ it('removes everything about other stacks from the state that a stack’s token 
     pressures: ids.map((id) => ({ id, kind: 'memory' })),
     shares: [{ volumes: ids }, { server: 'hidden', volumes: ['hidden'] }],
     sites: ids.map((serviceId) => ({ serviceId })),
+    unfinishedDeploys: ids.map((stack) => ({ stack })),
     brokenRoutes: ['hidden'],
     backups: ['hidden'],
   }

@@ -35,6 +35,7 @@ function scopeState(scope: StackScope, state: ClusterState): ClusterState {
     shares: scopeShares(services, state.shares),
     sites: state.sites?.filter(({ serviceId }) => services.has(serviceId)),
     backups: null,
+    unfinishedDeploys: (state.unfinishedDeploys ?? []).filter((each) => isInStackScope(scope, each)),
   }
 }
 

@@ -4,14 +4,20 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StackSummary } from '../../../shared/contract/stacks.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
+import { findDeployProblem } from '../../../shared/state/deployProblem.ts'
 import { stackTotals } from '../../../shared/swarm/stackTotals.ts'
 
 /** Sorted by name. */
-export function listStacks(services: readonly Service[], networks: readonly Network[]): StackSummary[] {
+export function listStacks(
+  services: readonly Service[],
+  networks: readonly Network[],
+  reasons: readonly HealthReason[] = [],
+): StackSummary[] {
   const servicesOf = Map.groupBy(services, ({ stack }) => stack)
   const networksOf = Map.groupBy(networks, ({ stack }) => stack)
   return stackNames(services, networks).map((name) =>
-    summarize(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? []),
+    summarize(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? [], reasons),
   )
 }
 
@@ -23,12 +29,13 @@ export function getStack(
   name: string,
   services: readonly Service[],
   networks: readonly Network[],
+  reasons: readonly HealthReason[] = [],
 ): StackSummary & { members: Service[] } {
   if (!stackNames(services, networks).includes(name)) {
     throw new AppError('engine.notFound', `There is no stack ${name}.`)
   }
   return {
-    ...summarize(name, services, networks),
+    ...summarize(name, services, networks, reasons),
     members: services.filter((service) => service.stack === name),
   }
 }
@@ -45,13 +52,14 @@ export function summarize(
   name: string,
   services: readonly Service[],
   networks: readonly Network[],
+  reasons: readonly HealthReason[] = [],
 ): StackSummary {
   const members = services.filter((service) => service.stack === name)
   const stackNetworks = networks.filter((network) => network.stack === name)
   return {
     name,
     services: members.length,
-    ...stackTotals(members, stackNetworks),
+    ...stackTotals(members, stackNetworks, findDeployProblem(name, reasons) !== undefined),
     networks: stackNetworks.map((network) => network.name).sort(byName),
   }
 }

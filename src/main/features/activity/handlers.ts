@@ -18,6 +18,7 @@ import { getSinglePointsOfFailure } from '../nodes/index.ts'
 export function clusterHandlers(
   clusters: ClusterReader,
   activity: Pick<Activity, 'list' | 'listAfterCatchUp' | 'watch'>,
+  checkDeploys: (connectionId: string) => Promise<void>,
 ): Handlers['cluster'] {
   const getSyncedState = async (connectionId: string, signal: AbortSignal): Promise<ClusterState> => {
     await clusters.engine(connectionId, signal)
@@ -30,7 +31,11 @@ export function clusterHandlers(
   return {
     info: async ({ connectionId }, { signal }) =>
       readClusterInfo(await clusters.engine(connectionId, signal), signal),
-    health: async (input, context) => clusterHealth(await getVisibleState(input, context)),
+    health: async (input, context) => {
+      await getSyncedState(input.connectionId, context.signal)
+      await checkDeploys(input.connectionId)
+      return clusterHealth(await getVisibleState(input, context))
+    },
     singlePoints: async ({ connectionId }, { signal }) =>
       getSinglePointsOfFailure(await getSyncedState(connectionId, signal)),
     statistics: async (input, context) => clusterStatistics(await getVisibleState(input, context)),

@@ -9,7 +9,10 @@ import { clusterHandlers } from './handlers.ts'
 
 export type { Activity } from './activity.ts'
 
-export function createActivityFeature({ store, clusters, nodeConnections, deps }: Core) {
+export function createActivityFeature(
+  { store, clusters, nodeConnections, deps }: Core,
+  checkDeploys: (connectionId: string) => Promise<void>,
+) {
   const activityStore = createActivityStore(store.database)
   let demoStore: ActivityStore | null = null
   const activity = new Activity({
@@ -31,5 +34,5 @@ export function createActivityFeature({ store, clusters, nodeConnections, deps }
     },
     log: deps.log,
   })
-  return { activity, handlers: { cluster: clusterHandlers(clusters, activity) } }
+  return { activity, handlers: { cluster: clusterHandlers(clusters, activity, checkDeploys) } }
 }

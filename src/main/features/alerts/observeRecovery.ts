@@ -115,6 +115,11 @@ export function observeRecovery(
       return okIf(
         state.splitShares !== undefined && [...state.nodes.values()].every((each) => each.state === 'ready'),
       )
+    case 'deployIncomplete':
+      if (![...state.services.values()].some(({ stack }) => stack === subject)) return 'removed'
+      return okIf(
+        state.unfinishedDeploys?.some(({ stack, isRunning }) => stack === subject && isRunning) === false,
+      )
     // These follow from the cluster state alone, or have no alert.
     case 'quorumLost':
     case 'quorumTight':

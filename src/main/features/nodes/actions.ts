@@ -9,6 +9,8 @@ import { changeRole } from './roles/changeRole.ts'
 import { checkDemotion } from './roles/checkDemotion.ts'
 import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { drainNode } from './drain/drainNode.ts'
+import { planDrain } from './drain/drainPlan.ts'
+import { findMissingImages } from './drain/missingImages.ts'
 import { drainPreview } from './drain/drainPreview.ts'
 import { readDrainContext } from './drain/drainContext.ts'
 import { labelsPreview } from './labelsPreview.ts'
@@ -124,10 +126,11 @@ const role = defineAction<'node.role'>({
 const drain = defineAction<'node.drain'>({
   propose: ({ node, together }, context) =>
     proposeNodeChange(node, context, { availability: 'drain' }, { alsoDrained: together }),
-  preview: async (action, { engine, tools, signal }) =>
-    runInSlices(
-      drainPreview(action, await readDrainContext(engine, await tools.clusterState(signal), action, signal)),
-    ),
+  preview: async (action, { engine, tools, signal }) => {
+    const context = await readDrainContext(engine, await tools.clusterState(signal), action, signal)
+    const plan = await runInSlices(planDrain(context))
+    return drainPreview(action, context, plan, await findMissingImages(plan, tools, signal))
+  },
   run: async (action, context) => {
     await waitForLeader(context)
     return drainNode(context.engine, action, context.tools, context.signal)

@@ -1,6 +1,8 @@
 // Docker has no stack objects, so stacks are derived from services and networks.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { exportLive, readLiveStack } from '../../core/compose/export/readLiveStack.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
@@ -20,11 +22,15 @@ export function stacksHandlers(
   const readServicesAndNetworks = async (
     connectionId: string,
     signal: AbortSignal,
-  ): Promise<[Service[], Network[]]> => {
+  ): Promise<[Service[], Network[], HealthReason[]]> => {
     const engine = await clusters.engine(connectionId, signal)
     const { feed } = clusters.get(connectionId)
     const [state, networks] = await Promise.all([feed.current(signal), listNetworks(engine, signal)])
-    return [servicesByName(state), networks]
+    return [
+      servicesByName(state),
+      networks,
+      state.unfinishedDeploys?.length ? clusterHealth(state).reasons : [],
+    ]
   }
   return {
     historySettings: async ({ connectionId }, { signal }) => ({

@@ -28,6 +28,7 @@ import { SwarmHistory } from './sharedHistory/sharedHistory.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevision.ts'
+import { watchUnfinishedDeploys } from './revisions/unfinishedDeploys.ts'
 import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
@@ -171,6 +172,11 @@ export function createStacksFeature(
         : listStackRepositories(store.database).filter((each) => isSameLocalRepository(each.url, url)),
     stacks,
     sharedHistory,
+    unfinishedDeploys: watchUnfinishedDeploys(
+      { clusters, store, work, deps },
+      sharedHistory,
+      stores.revisions,
+    ),
     background: (lease: Lease) =>
       startPeriodicJob({
         intervalMs: MAINTENANCE_INTERVAL_MS,

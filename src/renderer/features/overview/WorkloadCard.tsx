@@ -28,7 +28,7 @@ interface WorkloadCardProps {
 
 export function WorkloadCard({ workload: { kind, id, name, services }, state, severity }: WorkloadCardProps) {
   const { connection, tasksByService } = state
-  const totals = toStackRow(name, services, [])
+  const totals = toStackRow(name, services, [], kind === 'stack' ? state.health?.reasons : [])
   const status = stackStatus(totals)
   const page = address[kind](connection.id, name)
   const { text, url } = findWorkloadAddress(services, state)

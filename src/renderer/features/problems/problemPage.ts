@@ -17,6 +17,7 @@ export function getProblemPage(
   if (link === null)
     return kind === 'failure' ? { label: 'Show activity', to: address.activity(connectionId) } : null
   if (link.kind === 'rule') return { label: 'Show runs', to: address.rule(connectionId, link.id) }
+  if (kind === 'deployIncomplete') return { label: 'Show stack', to: address.stack(connectionId, link.name) }
   if (link.kind === 'stack')
     return { label: 'Review and deploy', to: address.newestPlan(connectionId, link.name, true) }
   if (link.kind === 'node') return { label: 'Show node', to: address.node(connectionId, link.id) }

@@ -129,6 +129,7 @@ type RemedyLink = Extract<PlacementRemedy['button']['does'], { readonly open: st
 
 function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   if (open === 'node') return address.node(connectionId, name)
+  if (open === 'stack') return address.stack(connectionId, name)
   if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
   if (open === 'edit') return address.editService(connectionId, name)
   return address.service(connectionId, name, open === 'service' ? undefined : open)

@@ -23,6 +23,7 @@ import { createStackColumn } from '../../ui/table/stackColumn.tsx'
 export const statusOrder = [
   'Down',
   'Crash looping',
+  'Failed',
   'Degraded',
   'Paused',
   'Starting',

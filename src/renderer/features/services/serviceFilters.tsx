@@ -48,6 +48,7 @@ export function serviceFilters({
 const glyphs = {
   Down: 'bad',
   'Crash looping': 'bad',
+  Failed: 'warn',
   Degraded: 'warn',
   Paused: 'hold',
   Starting: 'busy',

@@ -34,6 +34,7 @@ import { DriftNotice } from './DriftNotice.tsx'
 import { GitAutoDeployControls, useGitOrigin } from './GitAutoDeployControls.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { ProjectCards } from './ProjectCards.tsx'
+import { SampleProjectNotice } from './SampleProjectNotice.tsx'
 import { TemplateUpdateNotice } from './TemplateUpdateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
 import { StackHistory } from './history/StackHistory.tsx'
@@ -57,11 +58,11 @@ const bulkActions = (services: readonly Service[]) => <ServiceBulkActions servic
 
 export function StackPage() {
   const { stack: name = '', tab } = useParams()
-  const { connection, services, networks } = useCluster()
+  const { connection, services, networks, health } = useCluster()
   useFollowRevisions(connection.id, name)
   const stack = useMemo(
-    () => stackRows(services, networks).find((each) => each.name === name),
-    [services, networks, name],
+    () => stackRows(services, networks, health?.reasons).find((each) => each.name === name),
+    [services, networks, health, name],
   )
   const currentTab = tabs.find((each) => each === tab) ?? 'services'
   const source = useDeployedSource(connection.id, name)
@@ -99,6 +100,7 @@ export function StackPage() {
             <DeployInProgressNotice connectionId={connection.id} stack={name} />
             {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
             {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
+            <SampleProjectNotice page={name} />
             {stack !== undefined && <TemplateUpdateNotice connectionId={connection.id} stack={name} />}
             {stack !== undefined && (
               <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />

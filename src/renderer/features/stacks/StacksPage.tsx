@@ -26,8 +26,8 @@ const nameOf = (stack: StackRow): string => stack.name
 const menu = (stack: StackRow) => <StackMenuItems stack={stack} />
 
 export function StacksPage() {
-  const { connection, services, networks } = useCluster()
-  const rows = useMemo(() => stackRows(services, networks), [services, networks])
+  const { connection, services, networks, health } = useCluster()
+  const rows = useMemo(() => stackRows(services, networks, health?.reasons), [services, networks, health])
   const names = useMemo(() => rows.map(nameOf), [rows])
   const sortMetrics = useThrottledMetrics()
   const columns = useMemo(() => stackColumns(connection.id, sortMetrics), [connection.id, sortMetrics])

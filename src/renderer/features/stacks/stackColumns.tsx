@@ -29,7 +29,8 @@ export function stackColumns(
       label: 'Status',
       width: 136,
       hideable: false,
-      sortBy: (stack) => statusOrder.findIndex((each) => each === stackStatus(stack).word),
+      sortBy: (stack) =>
+        statusOrder.findIndex((each) => each === stackStatus({ ...stack, deployProblem: undefined }).word),
       text: (stack) => stackStatus(stack).word,
       cell: (stack) => {
         const { status, word } = stackStatus(stack)

@@ -2,5 +2,12 @@
 import { healthStatus, type LabeledStatus } from '../../ui/status/status.ts'
 import type { StackRow } from './stackRows.ts'
 
-export const stackStatus = (stack: Pick<StackRow, 'health' | 'isDown'>): LabeledStatus =>
-  stack.isDown && stack.health === 'degraded' ? { status: 'bad', word: 'Down' } : healthStatus(stack.health)
+export function stackStatus({ health, isDown, deployProblem }: StackRow): LabeledStatus {
+  if (health !== 'degraded') return healthStatus(health)
+  if (isDown) return { status: 'bad', word: 'Down' }
+  if (deployProblem === undefined) return healthStatus(health)
+  return {
+    status: 'warn',
+    word: deployProblem.kind === 'deployIncomplete' ? 'Incomplete' : 'Migration failed',
+  }
+}

@@ -34,6 +34,7 @@ export function serviceStatus(
   service: Parameters<typeof serviceSeverity>[0] & Parameters<typeof isBetweenRuns>[0],
 ): LabeledStatus {
   if (isBetweenRuns(service)) return { status: 'done', word: 'Waiting' }
+  if (service.reason?.final === true) return { status: 'warn', word: 'Failed' }
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
   return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]
 }

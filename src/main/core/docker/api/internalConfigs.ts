@@ -56,8 +56,12 @@ export async function listInternalConfigs(
   engine: Engine,
   namePrefixes: readonly string[],
   signal: AbortSignal,
+  labels?: Labels,
 ): Promise<InternalConfig[]> {
-  const filters = { name: namePrefixes.map((prefix) => NAME_PREFIX + prefix) }
+  const filters = {
+    name: namePrefixes.map((prefix) => NAME_PREFIX + prefix),
+    ...(labels && { label: Object.entries(labels).map((each) => each.join('=')) }),
+  }
   return (await getList(engine, '/configs', about, signal, { filters })).map((raw) => {
     const { ID, Version, UpdatedAt, Spec } = parseRecord(configRecord, raw, 'a config')
     return {

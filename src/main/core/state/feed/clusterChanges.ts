@@ -64,6 +64,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'sites',
     'backups',
     'outdatedBackups',
+    'unfinishedDeploys',
   ] as const
   if (Object.keys(fields).length === 0 && healthInputs.every((key) => before[key] === after[key])) return null
   const health =

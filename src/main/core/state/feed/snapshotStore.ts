@@ -24,6 +24,7 @@ export type CheckResults = Pick<
   | 'sites'
   | 'backups'
   | 'outdatedBackups'
+  | 'unfinishedDeploys'
 >
 
 export class SnapshotStore {

@@ -1,5 +1,6 @@
 // Uses the rest of the cluster to find why a service is unhealthy, and the action that fixes it.
 import { action as actionSchema } from '../../../../shared/actions/index.ts'
+import { MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
 import { isUpdateInProgress, type Service } from '../../../../shared/model/swarm/service.ts'
 import { describeFullNetwork, isAttached } from '../../../../shared/network/fullNetworks.ts'
 import { explainPlacement } from '../../../../shared/state/explainPlacement.ts'
@@ -10,7 +11,7 @@ import type { ClusterState } from '../clusterState.ts'
 import type { Finding } from './finding.ts'
 import { describePressure } from './resourcePressure.ts'
 import { listStaleVolumes, offerRemount } from './shareFindings.ts'
-import { isNodeFault } from './taskFailure.ts'
+import { isNodeFault, lacksBuiltImage } from './taskFailure.ts'
 
 type Diagnosis = Partial<Pick<Finding, 'because' | 'remedy' | 'action'>>
 
@@ -21,7 +22,8 @@ const MAX_PLACEMENT_NODES = 250
 /** @param mayScan false skips the diagnoses that go through all nodes or services */
 export function diagnoseService(service: Service, state: ClusterState, mayScan: boolean): Diagnosis {
   const { name, image, reason } = service
-  if (reason === null) return {}
+  // Neither a restart nor a rollback brings the image back.
+  if (reason === null || lacksBuiltImage({ image, error: reason.taskError ?? reason.engine })) return {}
   const stale = listStaleVolumes(service, state)
   if (stale.length > 0 && reason.lacks === undefined) return offerRemount(stale)
   if (reason.lacks === 'node') return mayScan ? diagnosePlacement(service, state) : {}
@@ -73,7 +75,7 @@ function diagnosePlacement(
   if (action?.kind === 'cluster.rebuild' && cause === null) return {}
   return {
     ...(cause !== null && { because: cause }),
-    remedy: `${first.title}.`,
+    remedy: first.detail === MISSING_IMAGE_REMEDY ? first.detail : `${first.title}.`,
     action: action === undefined ? null : { label: label.replace('…', ''), action },
   }
 }

@@ -13,6 +13,8 @@ import { explainServiceState, findUnresolvedFailures, withProgress } from './exp
 import { getEffectiveUpdateState } from './pausedUpdate.ts'
 import { getNextRunTime, hasExited, isIdle, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
+import { describeConstraints } from '../../../../shared/swarm/imageConstraint.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
 import { findUnavailableNodes } from './unavailableNodes.ts'
 import { hasEnded } from '../taskPhase.ts'
@@ -85,11 +87,14 @@ export function evaluateService(
   if (reason === null) return { ...withHealth, reason }
   const replicas = withHealth.running > 0 ? [] : (continueHistory(service, tasks, context)?.replicas ?? [])
   const unavailableNodes = findUnavailableNodes(withHealth, tasks, nodes)
+  const hasFailed = hasJobFailed(withHealth, tasks)
   return {
     ...withHealth,
+    // Swarm never replaces the task, so there is no start to wait for.
+    ...(hasFailed && health === 'starting' && isRunOnce(service) && { health: 'degraded' }),
     reason: {
       ...reason,
-      ...(hasJobFailed(withHealth, tasks) && { final: true }),
+      ...(hasFailed && { final: true }),
       ...(unavailableNodes.length > 0 && { unavailableNodes }),
       ...(replicas.length > 0 && { dataNodes: replicas.map(({ current }) => current.node) }),
     },
@@ -120,7 +125,12 @@ function checkNoEligibleNode(
 ): Service['reason'] {
   if (mode.kind !== 'global' || constraints.length === 0) return null
   if (eligibleNodes(nodes.values(), constraints).length > 0) return null
-  return { plain: `No node meets its constraints (${constraints.join(', ')})`, engine: null }
+  const missingImage = findMissingImage(constraints, nodes.values())
+  if (missingImage !== null) return { plain: missingImage, engine: null, remedy: MISSING_IMAGE_REMEDY }
+  return {
+    plain: `No node meets its constraints (${describeConstraints(constraints).join(', ')})`,
+    engine: null,
+  }
 }
 
 /** Whether a global server has lost its last node. If that node is down, its own alert reports the outage. */

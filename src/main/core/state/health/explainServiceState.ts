@@ -1,6 +1,7 @@
 // Uses a service's tasks to explain why the service is not in its desired state. Includes Docker's own
 // message.
 import { assertNever } from '../../../../shared/errors.ts'
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { isHeldBack, type Task } from '../../../../shared/model/swarm/task.ts'
@@ -30,7 +31,7 @@ import { EARLY_EXIT, findBlamedTask } from './pausedUpdate.ts'
 import { parseMountFailure } from './mountFailure.ts'
 
 export type Reason = NonNullable<Service['reason']>
-type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
+type Nodes = ReadonlyMap<string, SwarmNode>
 
 /**
  * Null if the service is in its desired state or the cause is not known yet.
@@ -162,6 +163,8 @@ function formatDuration(ms: number): string {
 function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
   const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
   if (stuck !== undefined && stuck.error !== null) {
+    const plain = findMissingImage(service.constraints, nodes.values())
+    if (plain !== null) return { plain, engine: stuck.error, lacks: 'node', remedy: MISSING_IMAGE_REMEDY }
     return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error, lacks: 'node' }
   }
   const [newest] = findUnresolvedFailures(tasks, service)

@@ -37,9 +37,13 @@ export function groupProblems(
   { reported, mutes, alerts }: ProblemSources,
 ): ProblemGroup[] {
   const fromFinding = (finding: HealthReason): Problem => {
-    const { subject: _subject, cause: _cause, ...details } = finding
+    const { subject = '', cause: _cause, ...details } = finding
     const key = getFindingKey(finding)
-    return { ...details, key, mutedUntil: mutes.get(key) ?? null }
+    const link =
+      finding.kind === 'deployIncomplete'
+        ? ({ kind: 'stack', id: subject, name: subject } as const)
+        : finding.link
+    return { ...details, link, key, mutedUntil: mutes.get(key) ?? null }
   }
   const problems = reasons.map(fromFinding)
   const byKey = new Map(problems.map((each) => [each.key, each]))
@@ -97,6 +101,12 @@ export function groupProblems(
       groups.set(id, [fromFinding(finding), ...(groups.get(id) ?? [])])
   }
   for (const each of problems) if (each.kind === 'failure') mergeFailure(each, groups, rowOfService)
+  for (const each of problems.filter(({ kind }) => kind === 'deployIncomplete')) {
+    const failed = [...groups.values()].find((group) =>
+      group.some(({ key }) => key === `deploy ${each.link?.name}`),
+    )
+    if (failed !== undefined && groups.delete(each.key)) failed.push(each)
+  }
 
   return [...groups]
     .map(([id, group]) => toGroup(id, group, effects.get(id) ?? [], cluster))

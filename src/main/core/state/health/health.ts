@@ -4,6 +4,7 @@ import { majority } from '../../../../shared/swarm/majority.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
 import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
 import { addressFindings } from './addressFindings.ts'
+import { withDeployFindings } from './deployFindings.ts'
 import { engineBugFindings } from './engineBugFindings.ts'
 import { finding, type Finding } from './finding.ts'
 import { nodeFindings } from './nodeFindings.ts'
@@ -57,7 +58,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...meshTestFindings(state),
     ...checkBackups(state),
     ...checkHostAccess(state),
-    ...serviceFindings(state),
+    ...withDeployFindings(serviceFindings(state), state),
     ...siteFindings(state).map(finding),
   ]
   const bySeverity = (wanted: Finding['severity']): HealthReason[] =>

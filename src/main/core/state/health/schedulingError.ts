@@ -1,5 +1,6 @@
 // Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
 import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { describeConstraints } from '../../../../shared/swarm/imageConstraint.ts'
 
 type ScheduledService = Pick<Service, 'constraints' | 'ports'> & Partial<Pick<Service, 'needs'>>
 
@@ -45,7 +46,8 @@ function parseObstacle(part: string, service: ScheduledService): RejectionReason
     many: plural,
   })
   if (part.includes('constraints not satisfied')) {
-    const constraints = service.constraints.length === 0 ? '' : ` (${service.constraints.join(', ')})`
+    const constraints =
+      service.constraints.length === 0 ? '' : ` (${describeConstraints(service.constraints).join(', ')})`
     return obstacle(
       `No node meets its constraints${constraints}`,
       `does not meet its constraints${constraints}`,

@@ -1,4 +1,6 @@
 // Translates the many different Docker errors for failed or rejected tasks into plain language.
+import { isLocalImage } from '../../../../shared/apps/localImages.ts'
+import { describeMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
 import type { PublishedPort, Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { parseMountFailure, mountRemedy, STALE_HANDLE } from './mountFailure.ts'
@@ -25,12 +27,15 @@ export const isKilled = (task: Pick<Task, 'error' | 'exitCode'>): boolean =>
 export const lacksAddress = ({ error }: Pick<Task, 'error'>): boolean =>
   /ip addresses may be exhausted|could not find an available IP/i.test(error ?? '')
 
+export const lacksBuiltImage = ({ error, image }: Pick<Task, 'error' | 'image'>): boolean =>
+  isLocalImage(image) && isPullFailure(error ?? '')
+
 /**
  * Before Engine 29.6, a task does not say why its pull failed. A digest proves that the registry had the image
  * at the deploy, which rules out a wrong name. Docker's official images need no credentials.
  */
 export function mayLackCredentials({ error, image }: Pick<Task, 'error' | 'image'>): boolean {
-  if (error === null || !isPullFailure(error) || !image.includes('@')) return false
+  if (error === null || !isPullFailure(error) || !image.includes('@') || isLocalImage(image)) return false
   const kind = classifyPullFailure(error)?.kind
   if (kind !== undefined) return kind === 'denied'
   const { registry, path } = parseImage(image)
@@ -97,6 +102,7 @@ function describeKnownError(task: Task, onNode: string, ports: FailureContext['p
   if (isUnhealthy(task)) return 'Its health check fails, so Docker stops the container'
   if (/no such container/i.test(error))
     return `Its container disappeared${onNode}, as it does when Docker restarts or stopped containers are pruned`
+  if (lacksBuiltImage(task)) return describeMissingImage([]) + onNode
   if (isPullFailure(error)) {
     const image = withoutDigest(task.image)
     const cause = classifyPullFailure(error)?.cause
@@ -261,6 +267,7 @@ export function remedyFor(
     return 'On that node, run “ip link show type vxlan”, and delete the vx- interface with “ip link delete NAME”. Or reboot the node. Restarting Docker does not help.'
   if (error === PROBABLY_UNHEALTHY)
     return 'Swarmdeck could not inspect the container to confirm this. If the service should run only once, disable its health check.'
+  if (lacksBuiltImage(task)) return MISSING_IMAGE_REMEDY
   if (mayLackCredentials(task))
     return 'Swarm keeps the credentials of the last deploy, even after a restart. If the image is private, send the current ones. To see the registry’s error, pull the image on the Images page.'
   if (isPullFailure(error))

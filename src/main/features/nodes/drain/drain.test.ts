@@ -30,8 +30,10 @@ const drain = (
   context: DrainContext,
   overrides: { scaleUpFirst?: boolean; from?: 'active' | 'pause' | 'drain' } = {},
 ) =>
-  runToCompletion(
-    drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...overrides }, context),
+  drainPreview(
+    { kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...overrides },
+    context,
+    runToCompletion(planDrain(context)),
   )
 const previewLines = (context: DrainContext, overrides = {}) =>
   drain(context, overrides).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())

@@ -19,6 +19,7 @@ import { planDrain, type DrainPlan, type ScaleUp } from './drainPlan.ts'
 import { drainCommands, assertAvailabilityUnchanged, type DrainAction } from './drainPreview.ts'
 import { readDrainContext } from './drainContext.ts'
 import { withAvailability } from '../updateLabels.ts'
+import { findMissingImages } from './missingImages.ts'
 import { waitForOtherNodesStep } from './waitForNodesToPause.ts'
 import { createTemporaryScaleUp } from './temporaryScaleUp.ts'
 
@@ -39,6 +40,7 @@ export async function drainNode(
   const { id, hostname, availability: previous } = node
   assertAvailabilityUnchanged(node, action.from)
   const plan = await runInSlices(planDrain(context))
+  const missingImages = await findMissingImages(plan, tools, signal)
   const scaleUps = action.scaleUpFirst && previous !== 'drain' ? plan.scaleUps.filter(mayScaleUp) : []
   const isImmediate = previous === 'drain' || (scaleUps.length === 0 && together.size === 0)
   const initialAvailability: Availability = isImmediate ? 'drain' : 'pause'
@@ -65,7 +67,7 @@ export async function drainNode(
         ...(scaleUp === null ? [] : [scaleUp.after]),
       ]
   const summaries = {
-    done: () => status.summary,
+    done: () => [status.summary, ...missingImages.values()].join('. '),
     describeState: () => [status.summary, scaleUp?.describeLeftovers() ?? ''].filter(Boolean).join(', and '),
   }
   return {

@@ -19,6 +19,8 @@ import {
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../../core/jobs/runInSlices.ts'
 import { isLive } from '../../services/index.ts'
+import { findMissingImage, MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
+import { describeConstraints } from '../../../../shared/swarm/imageConstraint.ts'
 import { isDatabase } from '../../../../shared/databases/databasePorts.ts'
 
 export interface DrainContext {
@@ -334,7 +336,12 @@ function explainNoPlacement(
   const available = placementFailures.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
   if (available.length === 0) return 'No other node is ready and active.'
   if (available.every(({ obstacle }) => obstacle === 'constraints')) {
-    return `No other available node satisfies the placement constraints: ${formatList(constraints)}.`
+    const missingImage = findMissingImage(
+      constraints,
+      available.map(({ node }) => node),
+    )
+    if (missingImage !== null) return `${missingImage}. ${MISSING_IMAGE_REMEDY}`
+    return `No other available node satisfies the placement constraints: ${formatList(describeConstraints(constraints))}.`
   }
   const clauses = available.filter(({ obstacle }) => obstacle !== 'constraints').map(({ why }) => why)
   return `${(clauses.length > 3 ? [...clauses.slice(0, 2), 'the other nodes are also unsuitable'] : clauses).join('; ')}.`

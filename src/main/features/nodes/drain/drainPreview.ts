@@ -6,22 +6,23 @@ import { liveTasks, staleValueError } from '../../services/index.ts'
 import { getNodeReference } from '../nodeCommands.ts'
 import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'
 import { consequence, pluralize } from '../../../core/actions/previewText.ts'
-import type { SliceableWork } from '../../../core/jobs/runInSlices.ts'
-import { planDrain, type DrainPlan, type DrainContext } from './drainPlan.ts'
+import { MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
+import type { DrainPlan, DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 
 export type DrainAction = ActionOf<'node.drain'>
 
 /** Throws AppError `engine.conflict` if the node's availability has changed from the expected value, `action.from`. */
-export function* drainPreview(
+export function drainPreview(
   { from, scaleUpFirst }: DrainAction,
   context: DrainContext,
-): SliceableWork<PreviewBody> {
+  plan: DrainPlan,
+  missingImages: ReadonlyMap<string, string> = new Map(),
+): PreviewBody {
   const { node } = context
   const { hostname } = node
   assertAvailabilityUnchanged(node, from)
-  const plan = yield* planDrain(context)
   const taskCount = liveTasks(context.tasks).filter(
     (task) => task.nodeId === node.id && !isHeldBack(task),
   ).length
@@ -53,10 +54,17 @@ export function* drainPreview(
       note: 'To undo, activate the node.',
     }
   }
+  // Without its image, a service is down more than briefly.
+  const canStart = ({ name }: { readonly name: string }): boolean => !missingImages.has(name)
   return {
     ...common,
     consequences: [
-      ...describeDrain(node, plan, scaleUpFirst),
+      ...[...missingImages.values()].map((text) => consequence('bad', `${text}.`, MISSING_IMAGE_REMEDY)),
+      ...describeDrain(
+        node,
+        { ...plan, scaleUps: plan.scaleUps.filter(canStart), notScaled: plan.notScaled.filter(canStart) },
+        scaleUpFirst,
+      ),
       ...describeLastActiveNodes(context, context.together),
       ...describeManagerDrain(node),
       consequence('hold', 'The node will not accept new tasks until you activate it.'),
