@@ -1,8 +1,10 @@
 // Removes a stack, and asks first if that loses data.
+import { parseComposeRoot } from '../../main/features/stacks/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { VolumeInventory } from '../../shared/model/data/volume.ts'
 import { joinNames } from '../../shared/text/strings.ts'
 import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { recordOf, textOf } from '../../shared/util/json.ts'
 import type { Session } from './session.ts'
 import { withStatus } from './withStatus.ts'
 
@@ -11,8 +13,8 @@ export async function down(session: Session): Promise<number> {
   const { client, connectionId, options, terminal, startDeadline } = session
   const { stack } = options
   const stacks = await client.stacks.list({ connectionId }, { signal: startDeadline() })
-  const { volumes, kept, unread } = await findVolumes(session)
   const exists = stacks.some(({ name }) => name === stack)
+  const { volumes, kept, unread } = await findVolumes(session, exists)
   if (!exists && volumes.length === 0) terminal.err(`There is no stack ${stack} on ${session.address}.`)
   else {
     const action = exists
@@ -44,8 +46,7 @@ export async function down(session: Session): Promise<number> {
         : AppError.fromData(operation.error)
     terminal.out({ text: `${operation.detail}.`, color: 'green' })
   }
-  if (kept.length > 0)
-    terminal.err(`Kept ${joinNames(kept, 8)}, which the stack did not create or which others use.`)
+  if (kept.length > 0) terminal.err(`Kept external or shared volumes: ${joinNames(kept, 8)}.`)
   if (unread.length === 0) return 0
   throw new AppError(
     'link.lost',
@@ -56,18 +57,24 @@ export async function down(session: Session): Promise<number> {
   )
 }
 
-/** As with Compose, an external volume stays. Docker labels a volume only when it creates it for the stack. */
-async function findVolumes({ client, connectionId, options, startDeadline }: Session) {
+/** Docker labels a volume only when it creates it for the stack. As with Compose, an external volume stays. */
+async function findVolumes(session: Session, exists: boolean) {
+  const { client, connectionId, options, startDeadline } = session
   const { stack } = options
   let inventory: VolumeInventory | undefined
   if (options.volumes)
     for await (inventory of client.volumes.read({ connectionId }, { signal: startDeadline() }))
       if (inventory.ended) break
+  const external = options.volumes ? await listExternalVolumes(session, exists) : []
   const copies = (inventory?.volumes ?? []).flatMap(({ name, on, services }) =>
     on.flatMap(({ nodeId: node, labels }) => {
       const isCreated = labels[STACK_LABEL] === stack
       if (!isCreated && services.every((each) => each.stack !== stack)) return []
-      return { node, name, isOwn: isCreated && services.every((each) => each.stack === stack) }
+      return {
+        node,
+        name,
+        isOwn: isCreated && !external.includes(name) && services.every((each) => each.stack === stack),
+      }
     }),
   )
   return {
@@ -75,6 +82,25 @@ async function findVolumes({ client, connectionId, options, startDeadline }: Ses
     kept: [...new Set(copies.flatMap(({ isOwn, name }) => (isOwn ? [] : name)))],
     unread: inventory?.nodes.flatMap(({ state, hostname }) => (state === 'read' ? [] : hostname)) ?? [],
   }
+}
+
+async function listExternalVolumes(
+  { client, connectionId, options: { stack }, startDeadline }: Session,
+  exists: boolean,
+) {
+  const [target, call] = [{ connectionId, stack }, { signal: startDeadline() }]
+  const [last] = exists ? [] : await client.stacks.revisions(target, call)
+  if (!exists && last === undefined) return []
+  const { source } = await (last
+    ? client.stacks.revision({ ...target, revision: last.id }, call)
+    : client.stacks.export(target, call))
+  return source.files
+    .filter(({ path }) => source.compose.includes(path))
+    .flatMap(({ text }) => Object.entries(recordOf(parseComposeRoot(text)['volumes'])))
+    .flatMap(([key, volume]) => {
+      const { external, name } = recordOf(volume)
+      return external ? textOf(name ?? recordOf(external)['name'] ?? key) : []
+    })
 }
 
 async function confirmLoss({ options, terminal }: Session, lost: readonly string[]): Promise<void> {

@@ -108,16 +108,19 @@ test('down keeps the volumes, and asks before it deletes them', async () => {
   expect(await listVolumes()).not.toContain('shop_data')
 })
 
-test('down -v keeps an external volume', async () => {
+test.each([['down -v --yes'], ['down', 'down -v --yes']])('%s keeps external volumes', async (...lines) => {
   const { run, write, docker } = await start()
   await docker.createVolume({ Name: 'photos' })
+  await docker.listVolumes()
   const added = 'nas: { image: "nginx:1.27", restart: always, volumes: [photos:/photos] }'
-  write({
-    'compose.yaml': compose('1.27', added).replace('data: {}', 'data: {}, photos: { external: true }'),
-  })
+  const volumes = 'data: { name: shop_data, external: true }, photos: { name: photos }'
+  write({ 'compose.yaml': compose('1.27', added).replace('data: {}', volumes) })
   await run(0, 'up')
-  expect(await run(0, 'down -v --yes')).toContain('Kept photos')
-  expect((await docker.listVolumes()).Volumes.map(({ Name }) => Name)).toEqual(['photos'])
+  let output = ''
+  for (const line of lines) output = await run(0, line)
+  expect(output).toMatch(/Kept .*shop_data/)
+  const names = (await docker.listVolumes()).Volumes.map(({ Name }) => Name)
+  expect(names).toEqual(expect.arrayContaining(['photos', 'shop_data']))
 })
 
 test('down asks before it loses a variable or a rotated secret', async () => {

@@ -116,7 +116,11 @@ export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): De
       // Like Docker, ignore the mount's options if the volume exists.
       const options = stored.get(Source)?.Options ?? VolumeOptions?.DriverConfig?.Options ?? null
       const stack = cluster.services.get(task.serviceId)?.Spec.Labels?.[STACK_LABEL]
-      const labels = stack === undefined ? null : { [STACK_LABEL]: stack }
+      const labels = stored.has(Source)
+        ? (stored.get(Source)?.Labels ?? null)
+        : stack === undefined
+          ? null
+          : { [STACK_LABEL]: stack }
       const volume = volumeOf(Source, options, labels, stored.get(Source)?.CreatedAt ?? task.createdAt)
       found.set(Source, volume)
       // Store the volume, so that it is still listed after its task is removed.
