@@ -7,7 +7,7 @@ export class Projects {
   readonly output: Locator
 
   constructor(page: Page) {
-    this.panel = page.getByRole('region', { name: 'Compose projects' })
+    this.panel = page.getByRole('region', { name: 'Managed by Compose' })
     this.dialog = page.getByRole('dialog')
     this.output = this.panel.getByLabel('Output')
   }

@@ -175,7 +175,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(code.problems.locator('[data-severity=error]').first()).toBeVisible()
     await scan('files of a stack, with an error')
     await screen.button('Translate').click()
-    await expect(screen.main.getByRole('complementary', { name: 'Translation for Swarm' })).toBeVisible()
+    await expect(screen.main.getByRole('complementary', { name: 'Changes for Swarm' })).toBeVisible()
     await scan('translation of a project')
 
     await screen.goTo('services?sort=updated')

@@ -10,7 +10,7 @@ const OPENS_DIALOG = /…$|^(New (?!stack|service|app|volume|rule)\w+)$/
 /** These names open a different dialog on each page. */
 const GENERIC_NAME = /^(Add|Edit|Remove|Restore|Rotate|Change)…$/
 /** These controls open a page, a menu or a file chooser instead. Rebalance opens nothing in a balanced cluster. */
-const NO_DIALOG = /^(Mute all|Browse|Choose files|Choose a folder|Build again|Rebalance)…$/
+const NO_DIALOG = /^(Mute all|Browse|Build again|Rebalance)…$/
 const routes = [
   ...demoRoutes,
   'services/auth_db',

@@ -88,9 +88,9 @@ test(
         }),
       ).catch(() => [])
     const migrations = async () => (await docker('node1', 'service', 'ps', '-q', 'notes_migrate')).split('\n')
-    const readFolderAgain = async () => {
+    const openPlan = async () => {
       await screen.goTo('stacks/notes')
-      await screen.button('Read folder again').click()
+      await main.getByRole('link', { name: 'Deploy', exact: true }).click()
     }
     const deploy = async (state: string) => {
       await expect(stack.summary).toBeVisible(longTimeout)
@@ -105,9 +105,10 @@ test(
       await stack.drop(folder)
       await expect(stack.name).toHaveValue('notes')
       await expect(stack.problems.locator('[data-current]')).toHaveText('none')
+      await expect(screen.region('Services')).toContainText('built from ./web, waits for migrate')
       await screen.button('Review and deploy').click()
       await deploy('converged')
-      await expect(main.getByRole('log', { name: 'Build log' })).toContainText('COPY')
+      await expect(main.getByRole('log', { name: 'Build log' })).toContainText(/1\/3\] FROM.*3\/3\] COPY/s)
       await main.getByRole('link', { name: 'Open notes' }).click()
       expect(await clicks()).toBe(3)
       await expect.poll(readPage).toEqual(['Notes 1', 'first note', 'footer 1'])
@@ -115,16 +116,16 @@ test(
 
     await test.step('a failed build names its service and step', async () => {
       write({ 'web/Dockerfile': `${files['web/Dockerfile']}RUN exit 7\n` })
-      await readFolderAgain()
+      await openPlan()
       await deploy('failed')
       await expect(main.getByRole('alert')).toContainText(/web.*RUN exit 7/)
     })
 
-    await test.step('a change of the code and a mounted file', async () => {
+    await test.step('a retry reads the changed code and mounted file', async () => {
       const before = await migrations()
       write({ 'web/Dockerfile': files['web/Dockerfile'], 'web/title.txt': 'Notes 2\n' })
       write({ 'footer.txt': 'footer 2\n' })
-      await readFolderAgain()
+      await screen.button('Review and deploy').click()
       await deploy('converged')
       await expect.poll(readPage).toEqual(['Notes 2', 'first note', 'footer 2'])
       expect(await migrations()).toEqual(before)
@@ -133,7 +134,7 @@ test(
     await test.step('a failed migration shows its log, and the old page keeps answering', async () => {
       const before = await docker.tasks('notes_web')
       write({ 'migrate/schema.sql': 'ALTER TABLE nots ADD author text;\n', 'web/title.txt': 'Notes 3\n' })
-      await readFolderAgain()
+      await openPlan()
       await deploy('failed')
       await expect(main.getByRole('log').first()).toContainText('relation "nots" does not exist')
       expect(await readPage()).toEqual(['Notes 2', 'first note', 'footer 2'])
@@ -143,7 +144,7 @@ test(
     await test.step('a rollback needs no folder, and runs no migration', async () => {
       const before = await migrations()
       renameSync(folder, `${folder}-moved`)
-      await readFolderAgain()
+      await openPlan()
       await expect(main.getByRole('alert')).toContainText(`${folder} does not exist`)
       await screen.goTo('stacks/notes/history')
       await stack.revision(1).getByRole('link', { name: 'Roll back to 1…' }).click()

@@ -47,7 +47,7 @@ test(
     expect(await clicks()).toBe(4)
     expect(await blog.read()).toEqual(WHOLE_BLOG)
     await screen.go('Stacks')
-    await expect(screen.region('Compose projects')).toBeHidden()
+    await expect(screen.region('Managed by Compose')).toBeHidden()
 
     await machines.lab('kill', 'node1')
     await machines.lab('start', 'node1')
@@ -99,7 +99,7 @@ test.describe('on a worker that has pulled a newer image', () => {
       expect(await blog.read()).toEqual({ ...WHOLE_BLOG, rows: '1001' })
       expect(await cli('node2', 'service', 'ls', '-q')).toBe('')
       await screen.go('Stacks')
-      await expect(screen.region('Compose projects')).toContainText('2 of 2 running on node1')
+      await expect(screen.region('Managed by Compose')).toContainText('2 of 2 running on node1')
       await screen.go('Overview')
       await expect(screen.main).toContainText('1 Compose project')
       await expect(screen.main.getByRole('list', { name: 'Current problems' }).getByText(/blog/)).toHaveCount(

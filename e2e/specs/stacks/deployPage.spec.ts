@@ -36,13 +36,11 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
   })
 
   await test.step('a Git URL', async () => {
-    const url = `https://ada:${PASSWORD}@127.0.0.1/acme/shop.git`
+    const url = `https://ada:${PASSWORD}@127.0.0.1:1/acme/shop.git`
     await textbox('Search or paste').fill(url)
-    await demo.button(/^Stack file in Git/).click()
+    await demo.button(/^Git repository/).click()
     await expect(textbox('Repository')).toHaveValue(url)
-    await expectNoPassword()
-    await demo.button(/^Source code/).click()
-    await expect(main).toContainText('The password in this URL would be visible')
+    await expect(main.getByRole('alert')).not.toContainText(PASSWORD)
     await expectNoPassword()
   })
 
@@ -61,7 +59,22 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
     await paste('')
     await stack.drop(folder)
     await expect(stack.name).toHaveValue('wiki')
-    await expect(stack.code).toContainText('dropped')
+    await expect(demo.region('Services')).toContainText('dropped')
+    await demo.button('Deploy as an app instead').click()
+    await expect(textbox('Repository')).toHaveValue(folder)
+    await main.getByRole('link', { name: 'Deploy the project instead' }).click()
+    await expect(demo.region('Services')).toContainText('dropped')
+  })
+
+  await test.step('a folder without a Compose file', async () => {
+    const folder = join(swarmdeck.home, 'site')
+    mkdirSync(folder)
+    writeFileSync(join(folder, 'index.html'), 'Hello')
+    writeFileSync(join(folder, 'pnpm-lock.yaml'), 'lockfileVersion: 9')
+    await paste(folder)
+    await page.keyboard.press('Enter')
+    await expect(demo.button('Create site')).toBeVisible()
+    await expect(main).not.toContainText('Compose project')
   })
 
   await test.step('a Compose file', async () => {

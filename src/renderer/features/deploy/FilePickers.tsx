@@ -33,7 +33,7 @@ export function FolderCard({ onOpen }: PickerProps) {
       <CardButton
         icon={<IconFolderOpen />}
         name="Folder"
-        description={choosePath ? 'Its Compose project, or its code as an app' : 'Upload a Compose project'}
+        description={choosePath ? 'A Compose project or source code' : 'Upload a Compose project'}
         onClick={() =>
           choosePath
             ? onOpen(choosePath({ kind: 'folder', title: 'Folder to deploy' }))

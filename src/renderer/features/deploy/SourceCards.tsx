@@ -26,7 +26,7 @@ export function SourceCards({ input, isImageDefault, forms, onGitStack }: Source
     <CardButton
       icon={<IconGitPullRequest />}
       name="Git repository"
-      description="Its Compose project, or its code as an app"
+      description="A Compose project or source code"
       isDefault={isDefault}
       onClick={() => onGitStack(location)}
     />

@@ -27,6 +27,13 @@ const read = (raw: unknown) =>
   )
 
 describe('settingGroups', () => {
+  it('hides the values of passwords', () => {
+    const Env = ['POSTGRES_PASSWORD=hunter2', 'URL=postgres://a:b=c@db', 'MODE=a=b']
+    expect(read({ Spec: { TaskTemplate: { ContainerSpec: { Env } } } })['Environment']).toEqual({
+      Variables: ['POSTGRES_PASSWORD=••••••', 'URL=••••••', 'MODE=a=b'],
+    })
+  })
+
   it('formats the configured settings', () => {
     expect(read(spec)).toMatchObject({
       Container: { Image: ['nginx:1.27'] },

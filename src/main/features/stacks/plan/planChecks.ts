@@ -177,7 +177,7 @@ export function findKeptImages(desired: readonly DesiredService[]): PlanFinding[
       'plan.imagesKept',
       null,
       `${formatList(names)} will keep ${names.length === 1 ? 'its running image' : 'their running images'}.`,
-      'The registry may have newer builds. The next deploy that resolves every image will install them.',
+      'The registry may have newer builds. The next deploy that checks every tag will install them.',
     ),
   ]
 }

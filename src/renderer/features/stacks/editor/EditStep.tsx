@@ -241,7 +241,8 @@ export function EditStep(props: EditStepProps) {
       {folder !== undefined && showsFiles && (
         <div className={classes.banner} role="status">
           <span>
-            The next deploy from the folder undoes your edits here. To keep a change, make it in {folder}.
+            The next deploy from the folder undoes your edits to these files. To keep a change, make it in{' '}
+            {folder}.
           </span>
         </div>
       )}

@@ -107,7 +107,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           onJump={showFiles}
           showsFiles={showsFiles || draft.translation === undefined}
           onShowFiles={setShowsFiles}
-          onPlan={() => goTo({ step: 'plan' })}
+          onPlan={() => goTo({ step: 'plan', ...(canChoose && !props.isChanged && { files: 'project' }) })}
         />
       </div>
       {isPlanning && (
@@ -211,7 +211,7 @@ function StepHead({ connectionId, stack, title, note, children }: StepHeadProps)
 function PlanNote({ source, children }: { readonly source: StackSource; readonly children: ReactNode }) {
   return (
     <>
-      {getProjectFolder(source) ?? source.compose.join(' + ')}
+      {source.compose.join(' + ')}
       {children !== undefined && <> {children}</>}
     </>
   )

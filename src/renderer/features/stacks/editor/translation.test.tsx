@@ -310,6 +310,13 @@ it('says where the stack was deployed from if the folder is gone, and offers the
   await screen.findByLabelText('Plan summary')
 })
 
+it('reads the folder for the plan of files that were opened, but not edited', async () => {
+  const view = render('stacks/shop/edit', deployed(fromFolder))
+  fireEvent.click(await screen.findByText('Review and deploy'))
+  await screen.findByLabelText('Plan summary')
+  expect(view.inputsOf('stacks.readFolder')).toHaveLength(1)
+})
+
 it('plans the saved files of a stack that has no folder or branch', async () => {
   const view = render(deployPlan(), deployed(project))
   await screen.findByLabelText('Plan summary')

@@ -1,0 +1,91 @@
+// The folder is the source of its project: one button reads it, and edits in the window do not outlast it.
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from '../../fixtures/cluster.ts'
+import { countClicks } from '../../pages/countClicks.ts'
+import { StackScreen } from '../../pages/stackScreen.ts'
+
+const toComposeFile = (tag: string) => `services:
+  web:
+    image: nginx:${tag}
+    restart: always
+    ports: ['8099:80']
+    environment:
+      LEVEL: info
+      GREETING: \${GREETING:-hello}
+    depends_on: [db]
+  db:
+    image: redis:7
+    restart: always
+    volumes: ['data:/data']
+volumes:
+  data:
+`
+
+test('a folder is deployed in four clicks, and its next version in two', async ({
+  demo,
+  swarmdeck,
+  desktopIfAny,
+}) => {
+  test.skip(desktopIfAny === null, 'only Electron has the folder picker')
+  test.setTimeout(300_000)
+  const { page, main } = demo
+  const stack = new StackScreen(demo)
+  const folder = join(swarmdeck.home, 'notes')
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'compose.yaml'), toComposeFile('1.27'))
+  const app = await desktopIfAny?.launch()
+  await app?.evaluate(({ dialog }, path) => {
+    dialog.showOpenDialog = () => Promise.resolve({ canceled: false, filePaths: [path] })
+  }, folder)
+  const clicks = await countClicks(page)
+  const deploy = async () => {
+    await stack.deploy('notes')
+    await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 90_000 })
+  }
+  const openPlan = async () => {
+    await demo.goTo('stacks/notes')
+    await main.getByRole('link', { name: 'Deploy', exact: true }).click()
+  }
+  const lostEdits = main.locator('[data-code="plan.editsUndone"]')
+
+  await page.getByRole('banner').getByText('Deploy', { exact: true }).click()
+  await demo.button(/^Folder/).click()
+  await expect(demo.region('Services')).toContainText('nginx:1.27, waits for db, publishes 8099')
+  await stack.plan()
+  await deploy()
+  expect(await clicks()).toBe(4)
+
+  await test.step('a new version', async () => {
+    writeFileSync(join(folder, 'compose.yaml'), toComposeFile('1.28'))
+    await openPlan()
+    await expect(stack.item('web')).toContainText('1.27 → 1.28')
+    await expect(demo.region('Storage node')).toBeHidden()
+    await expect(lostEdits).toBeHidden()
+    await deploy()
+    expect(await clicks()).toBe(6)
+  })
+
+  await test.step('an edit in the stack editor is announced as temporary, and named when it is undone', async () => {
+    await openPlan()
+    await demo.button('Edit files').click()
+    await expect(main).toContainText('The next deploy from the folder undoes your edits')
+    await stack.code.getByText('LEVEL').click()
+    await page.keyboard.press('End')
+    await page.keyboard.insertText('rmative')
+    await stack.plan()
+    await deploy()
+    await openPlan()
+    await expect(demo.region('Before you deploy').getByRole('listitem')).toHaveText([/web: variable LEVEL/])
+    await demo.button('Change choices').click()
+    await expect(main.getByRole('complementary', { name: 'Changes for Swarm' })).toBeVisible()
+  })
+
+  await test.step('a missing folder', async () => {
+    renameSync(folder, `${folder}-moved`)
+    await openPlan()
+    await expect(main.getByRole('alert')).toContainText(`deployed notes from ${folder}`)
+    await main.getByRole('link', { name: 'Use the saved files' }).click()
+    await expect(stack.summary).toContainText('No changes')
+  })
+})
