@@ -108,7 +108,7 @@ test(
       await expect(screen.region('Services')).toContainText('built from ./web, waits for migrate')
       await screen.button('Review and deploy').click()
       await deploy('converged')
-      await expect(main.getByRole('log', { name: 'Build log' })).toContainText(/1\/3\] FROM.*3\/3\] COPY/s)
+      await expect(main.getByRole('log', { name: 'Build log' })).toContainText(/2\/3\] COPY.*3\/3\] COPY/s)
       await main.getByRole('link', { name: 'Open notes' }).click()
       expect(await clicks()).toBe(3)
       await expect.poll(readPage).toEqual(['Notes 1', 'first note', 'footer 1'])

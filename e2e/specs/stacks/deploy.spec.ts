@@ -246,4 +246,18 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   expect(await docker('node1', 'config', 'inspect', '--pretty', 'wiki_motd')).toContain('hello')
   await screen.main.getByRole('link', { name: 'Open wiki' }).click()
   await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).toBeChecked()
+
+  // The page has already looked for new commits, and Deploy must not rely on that answer.
+  await screen.main.getByText('Auto-deploy this branch').click()
+  await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).not.toBeChecked()
+  git('checkout', '-q', 'live')
+  writeFileSync(join(repository, 'deploy', 'motd.txt'), 'goodbye')
+  git('commit', '-qam', 'Say goodbye')
+  await screen.main.getByRole('link', { name: 'Deploy', exact: true }).click()
+  await screen.button('Change choices').click()
+  await expect(screen.region('Services')).toContainText('web')
+  await stack.plan()
+  await stack.deploy('wiki')
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
+  expect(await docker('node1', 'config', 'inspect', '--pretty', 'wiki_motd_v2')).toContain('goodbye')
 })

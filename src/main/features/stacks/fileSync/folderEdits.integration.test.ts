@@ -55,6 +55,7 @@ test('an edit says that the folder undoes it, and only the plan that does so war
   await runToSuccess(deck, { kind: 'service.scale', service: 'blog_web', replicas: 2 })
 
   expect(lostIn(await plan(await readSaved()))).toEqual([])
+  expect((await plan(await read())).findings.map(({ code }) => code)).not.toContain('plan.olderFile')
   expect(lostIn(await plan(await read('debug')))).toEqual(['web: replicas 2 → 1'])
   const undoing = await plan(await read('info', '1.28'))
   expect(lostIn(undoing).join()).toMatch(/^web: (?:(?:variable LEVEL|replicas 2 → 1)(?:, |$)){2}$/)

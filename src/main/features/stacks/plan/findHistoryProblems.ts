@@ -72,7 +72,8 @@ function findOutdatedFiles(
   const { commit } = source.code ?? {}
   const isNewCommit = !history.some(({ revision }) => revision.commit === commit)
   const isCurrentFolder = commit === newest.revision.commit && readProjectRecord(source)?.origin === 'folder'
-  if (commit !== undefined && (isNewCommit || isCurrentFolder)) return []
+  const isEdited = Object.values(newest.document.source.origin?.edits ?? {}).flat().length > 0
+  if (commit === undefined ? isCurrentFolder && isEdited : isNewCommit || isCurrentFolder) return []
   return [
     {
       severity: 'warning',
