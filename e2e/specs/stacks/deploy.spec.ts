@@ -98,7 +98,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
 
   // Rolling back to the first revision shows a plan first.
   await screen.goTo('stacks/shop/history')
-  await expect(stack.revision(2)).toContainText('Done')
+  await expect(stack.revision(2)).toContainText('Live')
   await stack.revision(2).getByRole('button', { name: 'Compare revision 2' }).click()
   const comparison = screen.region('Comparison')
   await expect(comparison.getByRole('region', { name: 'shop_web' })).toContainText('2 of')
@@ -115,7 +115,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await screen.button('Roll back to revision 1').click()
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   await screen.goTo('stacks/shop/history')
-  await expect(stack.revision(3)).toContainText('Done', longTimeout)
+  await expect(stack.revision(3)).toContainText('Live', longTimeout)
   expect((await docker.inspect('service', 'shop_web')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
     web('1.0'),
   )
@@ -236,7 +236,6 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   await form.getByRole('textbox', { name: 'Branch, tag or commit' }).fill('live')
   await form.getByRole('button', { name: 'Read repository' }).click()
   await expect(stack.name).toHaveValue('wiki')
-  await screen.button('Show files').click()
   await expect(stack.files).toContainText('motd.txt')
   await stack.expectValid()
   await stack.plan()
@@ -248,15 +247,13 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).toBeChecked()
 
   // The page has already looked for new commits, and Deploy must not rely on that answer.
-  await screen.main.getByText('Auto-deploy this branch').click()
+  await screen.main.getByRole('switch', { name: 'Auto-deploy this branch' }).click()
   await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).not.toBeChecked()
   git('checkout', '-q', 'live')
   writeFileSync(join(repository, 'deploy', 'motd.txt'), 'goodbye')
   git('commit', '-qam', 'Say goodbye')
   await screen.main.getByRole('link', { name: 'Deploy', exact: true }).click()
-  await screen.button('Change choices').click()
-  await expect(screen.region('Services')).toContainText('web')
-  await stack.plan()
+  await expect(stack.summary).toBeVisible()
   await stack.deploy('wiki')
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect(await docker('node1', 'config', 'inspect', '--pretty', 'wiki_motd_v2')).toContain('goodbye')

@@ -1,5 +1,6 @@
-// The folder is the source of its project: one button reads it, and edits in the window do not outlast it.
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs'
+// The folder or branch is the source of its project, and one button reads it.
+import { execFileSync } from 'node:child_process'
+import { chownSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { countClicks } from '../../pages/countClicks.ts'
@@ -88,4 +89,52 @@ test('a folder is deployed in four clicks, and its next version in two', async (
     await main.getByRole('link', { name: 'Use the saved files' }).click()
     await expect(stack.summary).toContainText('No changes')
   })
+})
+
+test('Deploy builds the newest commit of a project from Git', async ({ demo, swarmdeck }) => {
+  test.setTimeout(300_000)
+  const { page, main } = demo
+  const stack = new StackScreen(demo)
+  const cwd = join(swarmdeck.home, 'blog')
+  mkdirSync(cwd)
+  // The app may run as another user, whose Git trusts only its own repositories.
+  const { uid, gid } = statSync(swarmdeck.home)
+  chownSync(cwd, uid, gid)
+  const commit = (subject: string) => {
+    writeFileSync(join(cwd, 'index.html'), subject)
+    const script = 'git init && git add . && git -c user.name=mia -c user.email=mia@lab commit -m "$0"'
+    execFileSync('sh', ['-c', script, subject], {
+      cwd,
+      uid,
+      gid,
+      env: { ...process.env, HOME: cwd },
+      stdio: 'pipe',
+    })
+  }
+  const deploy = async () => {
+    await expect(stack.summary).toContainText('1 image will be built')
+    await stack.deploy('blog')
+    await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 90_000 })
+    await main.getByRole('link', { name: 'Open blog' }).click()
+  }
+  writeFileSync(join(cwd, 'Dockerfile'), 'FROM nginx:1.27\nCOPY index.html /\n')
+  writeFileSync(join(cwd, 'compose.yaml'), 'services: { web: { build: ., restart: always } }')
+  commit('First post')
+
+  await demo.goTo('deploy')
+  await main.getByRole('textbox', { name: 'Search or paste' }).fill(cwd)
+  await demo.button(/^Git repository/).click()
+  await expect(demo.region('Services')).toContainText('built from the project’s folder')
+  await stack.plan()
+  await deploy()
+
+  commit('Second post')
+  await main.getByRole('link', { name: 'Deploy', exact: true }).click()
+  await expect(main.getByRole('checkbox', { name: 'Rebuild with fresh base images' })).toBeVisible()
+  await demo.button('Change choices').click()
+  await expect(demo.region('Services')).toContainText('web')
+  await stack.plan()
+  await deploy()
+  await expect(main).toContainText('Second post')
+  await expect(page.getByText('Draft discarded')).toBeHidden()
 })
