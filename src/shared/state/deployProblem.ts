@@ -1,10 +1,10 @@
 import type { HealthReason } from './cluster.ts'
 
-/** Returns the stack's failed migration or incomplete deploy, if it has one. */
+/** Whether the finding is a failed migration or an incomplete deploy. Its `subject` is then the stack. */
+export const isDeployProblem = ({ kind, subject }: HealthReason): boolean =>
+  subject !== undefined && (kind === 'deployIncomplete' || kind === 'serviceDegraded')
+
 export const findDeployProblem = (
   stack: string,
   reasons: readonly HealthReason[],
-): HealthReason | undefined =>
-  reasons.find(
-    ({ kind, subject }) => subject === stack && (kind === 'deployIncomplete' || kind === 'serviceDegraded'),
-  )
+): HealthReason | undefined => reasons.find((each) => each.subject === stack && isDeployProblem(each))

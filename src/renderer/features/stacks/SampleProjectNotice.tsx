@@ -40,7 +40,7 @@ export function SampleProjectNotice({ page }: { readonly page?: string }) {
           ? 'The sample project has new code. Deploy it, and then roll back in the stack’s History.'
           : 'Try a sample Compose project with a website, a migration and a database. Its build is simulated.'}
       </span>
-      <Button variant="default" size="xs" loading={isPending} onClick={() => mutate()}>
+      <Button variant="default" size="xs" flex="none" loading={isPending} onClick={() => mutate()}>
         {isDeployed ? 'Open the next version' : 'Open the sample project'}
       </Button>
     </div>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { sampleNetwork } from '../../../testing/shared/samples.ts'
+import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
 import { stackRows } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
@@ -31,4 +31,16 @@ describe('stackRows', () => {
     const network = sampleNetwork({ stack: 'shop' })
     expect(stackRows([], [network])).toMatchObject([{ name: 'shop', health: 'stopped' }])
   })
+})
+
+it('does not call a stack down because its migration failed', () => {
+  const migrate = sampleService({
+    stack: 'shop',
+    health: 'degraded',
+    running: 0,
+    restart: 'none',
+    labels: { 'swarmdeck.run-once': 'true' },
+  })
+  const [shop] = stackRows([migrate, sampleService({ stack: 'shop' })], [])
+  expect(shop && stackStatus(shop).word).toBe('Degraded')
 })

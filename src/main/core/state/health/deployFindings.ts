@@ -50,7 +50,7 @@ export function withDeployFindings(
             : {
                 severity: 'degraded',
                 text: `the last deploy of ${stack} did not create ${missing}`,
-                because: `revision ${revision} failed or was interrupted`,
+                because: `Revision ${revision} failed or was interrupted`,
                 remedy: `Deploy ${stack} again, or remove the stack.`,
               }),
         }),

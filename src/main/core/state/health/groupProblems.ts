@@ -2,6 +2,7 @@
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { isTaskProblem } from '../../../../shared/services/serviceSeverity.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
+import { isDeployProblem } from '../../../../shared/state/deployProblem.ts'
 import { isCounted, type Problem, type ProblemRow } from '../../../../shared/state/problem.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { getFindingKey } from './finding.ts'
@@ -101,11 +102,15 @@ export function groupProblems(
       groups.set(id, [fromFinding(finding), ...(groups.get(id) ?? [])])
   }
   for (const each of problems) if (each.kind === 'failure') mergeFailure(each, groups, rowOfService)
-  for (const each of problems.filter(({ kind }) => kind === 'deployIncomplete')) {
-    const failed = [...groups.values()].find((group) =>
-      group.some(({ key }) => key === `deploy ${each.link?.name}`),
+  for (const finding of reasons.filter(isDeployProblem)) {
+    const own = byKey.get(getFindingKey(finding))
+    const row = [...groups.values()].find((group) =>
+      group.some(({ key }) => key === `deploy ${finding.subject}`),
     )
-    if (failed !== undefined && groups.delete(each.key)) failed.push(each)
+    if (own === undefined || row === undefined) continue
+    // A failed migration is the cause of its deploy's failure, and a missing service is its effect.
+    if (row.includes(own)) row.unshift(...row.splice(row.indexOf(own), 1))
+    else if (groups.delete(own.key)) row.push(own)
   }
 
   return [...groups]

@@ -41,6 +41,11 @@ async function start() {
     stack: orderedStack(app, 'shop'),
     /** Runs on another installation. */
     status: () => other.run('status shop'),
+    rows: async () => {
+      for await (const rows of client.problems.watch(on))
+        return rows.map(({ problems }) => problems.map(({ text }) => text))
+      return []
+    },
     summary: () => client.stacks.get({ ...on, stack: 'shop' }),
     removeService: (name: string) => remove(engine, `/services/${name}`, name, signal),
     expectReasons: (...texts: string[]) =>
@@ -77,7 +82,7 @@ test('an interrupted first deploy names the missing service, until the stack is 
 })
 
 test('a failed migration names the missing service, or the revision that still runs', async () => {
-  const { stack, status, summary, expectReasons } = await start()
+  const { stack, status, summary, rows, expectReasons } = await start()
   await stack.deploy(services({ image: 'nginx:broken' }))
   await expectReasons('migration shop_migrate failed; the deploy did not create shop_web')
   await stack.deploy(services({}))
@@ -86,6 +91,7 @@ test('a failed migration names the missing service, or the revision that still r
   await stack.deploy(services({ image: 'nginx:broken' }, 'nginx:2'))
   const text = 'migration shop_migrate failed; revision 2 is still running'
   await expectReasons(text)
+  expect(await rows()).toEqual([[text, 'Deploying shop failed']])
   expect(await summary()).toMatchObject({ health: 'degraded', running: 2, desired: 2 })
   expect(await status()).toMatchObject({ code: 1, out: expect.stringContaining(`Degraded: ${text}`) })
   await stack.rollBack(2)
@@ -107,4 +113,12 @@ test('a service of a detached deploy may be removed', async () => {
   expect(await other.run('deploy -c stack.yml --detach shop')).toMatchObject({ code: 0 })
   await removeService('shop_web')
   expect(await status()).toMatchObject({ code: 0 })
+})
+
+test('a missing service joins the row of the failed deploy', async () => {
+  const { stack, rows, expectReasons } = await start()
+  await stack.deploy({ db: { image: 'nginx:missing' }, web: waitingFor('db:healthy', { image: 'nginx:1' }) })
+  const text = 'the last deploy of shop did not create shop_web'
+  await expectReasons(expect.stringContaining('shop_db'), text)
+  expect(await rows()).toEqual([['Deploying shop failed', expect.stringContaining('shop_db'), text]])
 })
