@@ -40,7 +40,7 @@ test('follows a colleague’s deploys, waits for them, and turns the history off
     await test.step('History and the editor follow', async () => {
       await expect(stack.revision(1)).toContainText('bob@')
       await pipeline.deploy(source(file('second')))
-      await expect(stack.revision(2)).toContainText(/Done.*GitHub Actions.*commit abcdef0/)
+      await expect(stack.revision(2)).toContainText(/Live.*abcdef0.*GitHub Actions/)
       await expect(main.getByRole('status', { name: 'Changed manually' })).toHaveCount(0)
       await screen.button('Compare revision 2').click()
       await main.getByText('Changes made').click()

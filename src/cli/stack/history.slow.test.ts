@@ -22,7 +22,7 @@ test('lists revisions, and rolls back by default, by number and by ID', async ()
   expect(await run(1, 'history other')).toContain('other has no revisions')
   expect(await run(1, 'rollback shop')).toContain('no release before revision 1')
   await run(0, DEPLOY, tag('2'))
-  expect(await run(0, 'history shop')).toMatch(/AUTHOR\n2 .* succeeded +2222222 +Pipeline\n1 /)
+  expect(await run(0, 'history shop')).toMatch(/DESCRIPTION\n2 .* succeeded +2222222 +Pipeline\n1 /)
   expect(await run(1, 'rollback shop 9')).toContain('no revision 9')
   await run(1, 'rollback shop', { confirm: async () => false })
   expect(await run(0, 'rollback shop')).toContain('-> nginx:1.1')
@@ -41,7 +41,7 @@ test('goes back one release after detached deploys', async () => {
 test('adds no revision if a run changes nothing', async () => {
   const { run } = await setUp()
   await run(0, DEPLOY, tag('1'))
-  expect(await run(0, 'history shop')).toMatch(/AUTHOR\n1 /)
+  expect(await run(0, 'history shop')).toMatch(/DESCRIPTION\n1 /)
 })
 
 test('asks again if another deploy changed the plan', async () => {

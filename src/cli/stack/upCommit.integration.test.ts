@@ -1,7 +1,9 @@
 // Each command has its own data folder, so it learns of the earlier revisions through the swarm.
-import { beforeAll, expect, test, vi } from 'vitest'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
 import { startFastClock } from '../../testing/fastClock.ts'
+import { connectTestApp } from '../../testing/lab/labApp.ts'
+import { clientOf } from '../../testing/storage/volumeMigrationFixture.ts'
 import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../testing/stacks/repositoryFixture.ts'
 import type { Report } from './report.ts'
@@ -30,7 +32,7 @@ async function start() {
     const report: Report = JSON.parse((await project.run('history shop --json')).out)
     return report.revisions?.[0]
   }
-  return { ...project, run, newest }
+  return { ...project, engine, run, newest }
 }
 
 test('a revision names its commit, and a rollback keeps it', { tags: ['git'] }, async () => {
@@ -90,6 +92,15 @@ test('code that differs from the commit is marked', { tags: ['git'] }, async () 
   expect(await newest()).toMatchObject({ subject: 'Made during the review', isDirty: true })
 })
 
+test('discarding uncommitted changes is not a rollback', { tags: ['git'] }, async () => {
+  const { folder, run, write } = await start()
+  new TestRepository(folder).commit('Open the shop')
+  for (const page of ['one', 'experiment', 'one']) {
+    write({ 'app/page.txt': page })
+    expect(await run('up')).not.toContain('roll back')
+  }
+})
+
 test('a folder that is in no commit names none', { tags: ['git'] }, async () => {
   const { folder, run, newest } = await start()
   await run('up')
@@ -97,4 +108,21 @@ test('a folder that is in no commit names none', { tags: ['git'] }, async () => 
   expect(await run('up')).not.toContain('Dotfiles')
   expect(await newest()).not.toHaveProperty('commit')
   expect(await run('status shop')).toMatch(/Revision 1 is live\n.*built from source\n/)
+})
+
+test('a comparison finds the other image of a rebuild', async () => {
+  const { engine, run } = await start()
+  await run('up')
+  // The simulated image depends on this parameter, as a real image depends on its base.
+  engine.duringBuild = async () => engine.builds.at(-1)?.query.set('target', 'newer')
+  await run('up --rebuild')
+  const app = await connectTestApp(
+    () => ({ kind: 'local', socket: engine.socketPath }),
+    () => [],
+  )
+  onTestFinished(async () => void (await app.close()))
+  const target = { connectionId: app.connectionId, stack: 'shop' }
+  const [right = '', left = ''] = (await clientOf(app).stacks.revisions(target)).map(({ id }) => id)
+  const { items } = await clientOf(app).stacks.compare({ ...target, left, right })
+  expect(items.flatMap(({ fields }) => fields.map(({ name }) => name))).toEqual(['image'])
 })

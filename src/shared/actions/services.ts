@@ -4,6 +4,8 @@ import { serviceChange, type MountSetting, type ServiceChange } from '../service
 import { imageReference, replicaCount, serviceDraft } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
+import { getFieldLabel } from '../services/describeFields.ts'
+import { isSingleField, settings } from '../services/settings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
@@ -11,6 +13,7 @@ import { reference } from '../model/reference.ts'
 import { STACK_LABEL } from '../util/dockerLabels.ts'
 
 const onService = labelsFor('service')
+const nameSetting = (field: string) => (isSingleField(field) ? getFieldLabel(settings[field].file) : field)
 
 /** Also writes the change to the service's stack files, as a new revision. */
 const stackFile = z.boolean().optional()
@@ -167,7 +170,9 @@ export const editService = describeAction(
     verb: () => 'Update',
     labels: ({ service, changes, deleteLogsOn }) => {
       const fields = [
-        ...new Set(changes.map((each) => ('name' in each ? `${each.field}.${each.name}` : each.field))),
+        ...new Set(
+          changes.map((each) => ('name' in each ? `${each.field}.${each.name}` : nameSetting(each.field))),
+        ),
       ]
       const summary = fields.length > 4 ? `${fields.length} settings` : fields.join(', ')
       return onService(

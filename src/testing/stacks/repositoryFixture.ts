@@ -18,7 +18,9 @@ export class TestRepository {
 
   git(...args: string[]): string {
     const identity = ['-c', 'user.name=mia', '-c', 'user.email=mia@example.com']
-    return execFileSync('git', [...identity, '-C', this.url, ...args], { encoding: 'utf8' }).trim()
+    // A spec gives its home folder to the user that runs the app.
+    const trust = ['-c', `safe.directory=${this.url}`]
+    return execFileSync('git', [...identity, ...trust, '-C', this.url, ...args], { encoding: 'utf8' }).trim()
   }
 
   /** @returns the commit's id */

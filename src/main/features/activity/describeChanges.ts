@@ -1,4 +1,5 @@
 // Describes what an update changed. The text is stored on disk, so values that may be secret are omitted.
+import { isBuiltImage } from '../../../shared/apps/localImages.ts'
 import { hideBuildField } from '../../../shared/compose/builtImages.ts'
 import { imageLabelPrefix } from '../../../shared/swarm/imageConstraint.ts'
 import type { PlanField } from '../../../shared/model/swarm/stack.ts'
@@ -25,7 +26,7 @@ export function describeServiceChanges(before: unknown, after: unknown, networks
     diffFields(previous, current, undefined)
       // Omit platform changes, which are a side effect of changing the image.
       .fields.filter(({ name }) => !name.startsWith('platforms.'))
-      .flatMap((field) => hideBuildField(field, 'previous build', 'new build'))
+      .flatMap((field) => hideBuildField(field, 'previous build', 'another build'))
       .map(describeField)
   )
 }
@@ -48,6 +49,7 @@ const truncate = (value: string): string =>
 
 /** Shows the digests only if the tag is unchanged. */
 export function formatImageChange(before: string, after: string): string {
+  if (isBuiltImage(before) && isBuiltImage(after)) return 'previous build → another build'
   const [previous, current] = [before, after].map((image) => image.replace(/@sha256:.*$/, ''))
   return previous === current ? `${before} → ${after}` : `${previous} → ${current}`
 }

@@ -42,7 +42,7 @@ export function ProjectCards({ connectionId, stack }: CardProps) {
         {live.length === 0 && <StatusLabel status="idle">No revision is live</StatusLabel>}
         {live.map((each) => (
           <div key={each.id}>
-            <StatusLabel status={liveStatus(each).status}>
+            <StatusLabel status={liveStatus(each).status} strong wrap>
               {liveStatus(each).word} · {formatCode(each) || `revision ${each.number}`}
             </StatusLabel>
             <p className={classes.second}>
@@ -93,10 +93,14 @@ function AddressCard({
 }
 
 function LastDeployCard({ connectionId, stack: { name }, newest }: CardProps & { newest: StackRevision }) {
-  const last = useOperations().findLast(
-    (each) =>
-      each.connectionId === connectionId && each.action.kind === 'stack.deploy' && each.target.name === name,
-  )
+  const [last] = useOperations()
+    .filter(
+      (each) =>
+        each.connectionId === connectionId &&
+        each.action.kind === 'stack.deploy' &&
+        each.target.name === name,
+    )
+    .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt))
   // A deploy that fails before it changes anything, as in a build, adds no revision.
   if (last?.state === 'failed' && isBeforeTurn(last) && last.startedAt > newest.at) {
     const progress = `${address.editStack(connectionId, name)}?step=deploy&operation=${last.id}`
@@ -113,7 +117,7 @@ function LastDeployCard({ connectionId, stack: { name }, newest }: CardProps & {
   const log = `${address.stackHistory(connectionId, name)}?log=${newest.id}`
   return (
     <Panel title="Last deploy" action={newest.hasLog ? <Link to={log}>Log</Link> : undefined}>
-      <StatusLabel status={status}>
+      <StatusLabel status={status} wrap>
         {word} · {describeRollback(newest) || formatCode(newest) || `revision ${newest.number}`}
       </StatusLabel>
       <p className={classes.second} title={newest.detail}>

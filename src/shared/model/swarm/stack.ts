@@ -448,7 +448,7 @@ export const stackPlan = z.object({
   resolveImage,
   /** The equivalent Docker commands. */
   commands: z.array(z.string()),
-  /** The number of the live revision. If there is none, the newest revision that a service has. */
+  /** The number of the live revision. If nothing runs, the number of the last revision that was applied. */
   revision: z.number().int().nullable(),
   asOf: z.iso.datetime(),
 })

@@ -82,6 +82,7 @@ it('deploys images that exist only on the nodes, and explains how to deploy a ne
   repository.commit('Rename', { 'shop/compose.yml': compose('web:1-missing', '    hostname: renamed\n') })
   await runRule()
   expect(await liveFile()).toContain('renamed')
+  expect((await revisions()).map(({ subject }) => subject)).toEqual(['Rename', 'Start'])
 
   repository.commit('Update', { 'shop/compose.yml': compose('web:2-missing') })
   await expect(runRule()).rejects.toMatchObject({ hint: expect.stringContaining('Do not resolve images') })

@@ -4,7 +4,7 @@ import { startDemoEngine } from '../../../../demo/engine.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { asMigration, orderedStack, waitingFor } from '../../../../testing/stacks/orderedStack.ts'
-import { clientOf } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 beforeAll(startFastClock)
@@ -72,6 +72,24 @@ test.each(['rollback', 'pause'])('an update that ends with a %s is not live', as
   await stack.deploy({ web: { image: 'nginx:1', deploy } })
   expect((await stack.deploy({ web: { image: 'nginx:broken', deploy } })).state).not.toBe('converged')
   await stack.expectLive('1 all')
+})
+
+test('an edit stays live, and another image leaves the revision partly live', async () => {
+  const stack = open('edited')
+  await stack.deploy(app('1'))
+  await stack.deploy(app('2'))
+  await stack.rollBack(1)
+  await runToSuccess(demo, { kind: 'service.scale', service: 'edited_db', replicas: 2, stackFile: true })
+  await stack.expectLive('4 all')
+  const [edit, rollback] = await stack.revisions()
+  expect([edit?.rollbackTo, edit?.hasLog, rollback?.hasLog]).toEqual([undefined, undefined, true])
+  await runToSuccess(demo, {
+    kind: 'service.image',
+    service: 'edited_web',
+    image: 'nginx:9',
+    stackFile: false,
+  })
+  await stack.expectLive('4 partly')
 })
 
 test('a stopped or removed stack has no live revision', async () => {

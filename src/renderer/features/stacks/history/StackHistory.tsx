@@ -99,7 +99,9 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
                   (each) =>
                     each && (
                       <div key={each.word}>
-                        <StatusLabel status={each.status}>{each.word}</StatusLabel>
+                        <StatusLabel status={each.status} strong={isPlain}>
+                          {each.word}
+                        </StatusLabel>
                       </div>
                     ),
                 )

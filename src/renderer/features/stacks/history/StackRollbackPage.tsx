@@ -59,7 +59,7 @@ export function StackRollbackPage() {
           title={`Roll back to revision ${revision.number}`}
           note={
             <>
-              revision {revision.number} {note}
+              {note}
               {(source.kept ?? []).length > 0 && ' · the stack’s secrets will keep their current values'}
             </>
           }
