@@ -5,6 +5,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../../core/state/health/routingMesh.ts'
 import { findEligibleNodes } from '../../services/index.ts'
+import { runsOnce } from '../startOrder/readStartOrder.ts'
 import type { DesiredService } from './pendingPlans.ts'
 
 type PlannedService = Pick<DesiredService, 'name' | 'spec'>
@@ -25,7 +26,7 @@ export function findVirtualIpProblems(
   const nodes = [...state.nodes.values()].filter(({ hostname }) => hostnames.includes(hostname))
   const clients = services.filter(({ name, spec }) => findEligibleNodes(name, spec, nodes).length > 0)
   const unreachable = services.filter((service) => {
-    if (service.spec.EndpointSpec?.Mode === 'dnsrr') return false
+    if (service.spec.EndpointSpec?.Mode === 'dnsrr' || runsOnce(service.spec)) return false
     const networks = listNetworks(service)
     return clients.some(
       (client) => client !== service && listNetworks(client).some((each) => networks.includes(each)),

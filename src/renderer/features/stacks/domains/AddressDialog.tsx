@@ -6,6 +6,7 @@ import { readRoute } from '../../../../shared/compose/projectDomains.ts'
 import { RUN_ONCE_LABEL, type Service } from '../../../../shared/model/swarm/service.ts'
 import { isRelay } from '../../../../shared/network/portRelay.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
+import { ClusterContext, useLiveCluster } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
@@ -23,7 +24,12 @@ interface AddressDialogProps {
   readonly onClose: () => void
 }
 
-export function AddressDialog({ connectionId, stack, services, revision, onClose }: AddressDialogProps) {
+export function AddressDialog(props: AddressDialogProps) {
+  const store = useLiveCluster(props.connectionId)
+  return <ClusterContext value={store}>{store !== null && <AddressForm {...props} />}</ClusterContext>
+}
+
+function AddressForm({ connectionId, stack, services, revision, onClose }: AddressDialogProps) {
   const client = useClient()
   const names = listSites(
     services.filter(({ labels }) => !(RUN_ONCE_LABEL in labels) && !isRelay({ Labels: labels })),

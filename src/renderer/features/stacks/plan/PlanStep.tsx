@@ -82,7 +82,7 @@ const resolveChoices = [
 ]
 
 const isProminent = ({ severity, code }: PlanFinding): boolean =>
-  severity !== 'note' || code === 'plan.imagesKept' || code === 'plan.projectReplaced'
+  severity !== 'note' || ['plan.imagesKept', 'plan.projectReplaced', 'plan.domain'].includes(code)
 
 export function PlanStep(props: PlanStepProps) {
   const { connectionId, stack, planned, renderHead, onShow, onSource, onCancel, onAccepted } = props
