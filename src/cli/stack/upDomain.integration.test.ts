@@ -57,7 +57,7 @@ test('sets up Traefik, closes the port, and keeps the domain until it is removed
   expect(await inspect()).toEqual(routed)
   await run(0, 'up --domain web=a.test,b.test --domain web=c.test')
   expect((await inspect()).rule).toBe('Host(`a.test`) || Host(`b.test`) || Host(`c.test`)')
-  await run(0, 'up --domain web=none')
+  expect(await run(0, 'up --domain web=none')).toContain('port 80 will be published again')
   expect(await inspect()).toEqual({ published: [8080], aliases: ['web'] })
 })
 

@@ -52,6 +52,12 @@ export function planConsequences({ items, findings }: StackPlan): Consequence[] 
   ]
   const problems = findings
     .filter(({ severity, code }) => severity !== 'note' || code === 'plan.domain')
-    .map((finding) => consequence(getFindingTone(finding), finding.message, finding.hint))
+    .map((finding) =>
+      consequence(
+        finding.severity === 'note' ? 'busy' : getFindingTone(finding),
+        finding.message,
+        finding.hint,
+      ),
+    )
   return [...problems, ...changes]
 }

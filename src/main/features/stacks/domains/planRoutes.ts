@@ -58,6 +58,14 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
           'Give the domain to another service, or remove it, under “Address”.',
         ),
   )
+  for (const service of file.services) {
+    const { domains = [], port = 0 } = Object.hasOwn(routes, service.name) ? {} : (stored[service.name] ?? {})
+    const reopened = listTargets(service).includes(port)
+      ? `, and its port ${port} will be published again`
+      : ''
+    if (domains.length > 0)
+      findings.push(domainFinding('note', `${service.name} will lose ${formatList(domains)}${reopened}.`))
+  }
   if (services.length === 0) return { routes, findings }
 
   const hasNewDomain = services.some(({ name }) =>
