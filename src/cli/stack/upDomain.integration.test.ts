@@ -25,12 +25,13 @@ async function start(...services: string[]) {
     return out + err
   }
   async function inspect(name = 'shop_web') {
-    const { Spec } = await docker.getService(name).inspect()
+    const [{ Spec } = expect.fail(name)] = await docker.listServices({ filters: { name: [name] } })
+    const { Labels = {}, EndpointSpec, TaskTemplate } = Spec ?? {}
     return {
-      rule: Spec.Labels[`traefik.http.routers.${name}.rule`],
-      port: Spec.Labels[`traefik.http.services.${name}.loadbalancer.server.port`],
-      published: Spec.EndpointSpec?.Ports?.map((each: { PublishedPort: number }) => each.PublishedPort) ?? [],
-      aliases: Spec.TaskTemplate.Networks.map((each: { Aliases?: string[] }) => each.Aliases?.join() ?? ''),
+      rule: Labels[`traefik.http.routers.${name}.rule`],
+      port: Labels[`traefik.http.services.${name}.loadbalancer.server.port`],
+      published: EndpointSpec?.Ports?.map((each) => each.PublishedPort) ?? [],
+      aliases: TaskTemplate?.Networks?.map((each) => each.Aliases?.join() ?? ''),
     }
   }
   const listServices = async () => (await docker.listServices()).map(({ Spec }) => Spec?.Name).toSorted()

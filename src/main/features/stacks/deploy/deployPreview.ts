@@ -51,13 +51,7 @@ export function planConsequences({ items, findings }: StackPlan): Consequence[] 
     ...line('idle', unchanged, 'will not change'),
   ]
   const problems = findings
-    .filter(({ severity, code }) => severity !== 'note' || code === 'plan.domain')
-    .map((finding) =>
-      consequence(
-        finding.severity === 'note' ? 'busy' : getFindingTone(finding),
-        finding.message,
-        finding.hint,
-      ),
-    )
+    .filter(({ severity }) => severity !== 'note')
+    .map((finding) => consequence(getFindingTone(finding), finding.message, finding.hint))
   return [...problems, ...changes]
 }
