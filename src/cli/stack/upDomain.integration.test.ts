@@ -25,12 +25,13 @@ async function start(...services: string[]) {
     return out + err
   }
   async function inspect(name = 'shop_web') {
-    const { Spec } = await docker.getService(name).inspect()
+    const [{ Spec } = expect.fail(name)] = await docker.listServices({ filters: { name: [name] } })
+    const { Labels = {}, EndpointSpec, TaskTemplate } = Spec ?? {}
     return {
-      rule: Spec.Labels[`traefik.http.routers.${name}.rule`],
-      port: Spec.Labels[`traefik.http.services.${name}.loadbalancer.server.port`],
-      published: Spec.EndpointSpec?.Ports?.map((each: { PublishedPort: number }) => each.PublishedPort) ?? [],
-      aliases: Spec.TaskTemplate.Networks.map((each: { Aliases?: string[] }) => each.Aliases?.join() ?? ''),
+      rule: Labels[`traefik.http.routers.${name}.rule`],
+      port: Labels[`traefik.http.services.${name}.loadbalancer.server.port`],
+      published: EndpointSpec?.Ports?.map((each) => each.PublishedPort) ?? [],
+      aliases: TaskTemplate?.Networks?.map((each) => each.Aliases?.join() ?? ''),
     }
   }
   const listServices = async () => (await docker.listServices()).map(({ Spec }) => Spec?.Name).toSorted()
@@ -57,7 +58,7 @@ test('sets up Traefik, closes the port, and keeps the domain until it is removed
   expect(await inspect()).toEqual(routed)
   await run(0, 'up --domain web=a.test,b.test --domain web=c.test')
   expect((await inspect()).rule).toBe('Host(`a.test`) || Host(`b.test`) || Host(`c.test`)')
-  await run(0, 'up --domain web=none')
+  expect(await run(0, 'up --domain web=none')).toContain('port 80 will be published again')
   expect(await inspect()).toEqual({ published: [8080], aliases: ['web'] })
 })
 

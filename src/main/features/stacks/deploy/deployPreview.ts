@@ -51,7 +51,7 @@ export function planConsequences({ items, findings }: StackPlan): Consequence[] 
     ...line('idle', unchanged, 'will not change'),
   ]
   const problems = findings
-    .filter(({ severity, code }) => severity !== 'note' || code === 'plan.domain')
+    .filter(({ severity }) => severity !== 'note')
     .map((finding) => consequence(getFindingTone(finding), finding.message, finding.hint))
   return [...problems, ...changes]
 }
