@@ -69,6 +69,8 @@ export interface App {
   transferSource(): TransferSource
   /** Lets tests inspect a node through the app's own connection. */
   readonly nodeHost: Core['nodeConnections']['host']
+  /** For the command line. It is not in the contract, which cannot carry streams of bytes. */
+  readonly createTaskRunner: ReturnType<typeof createTerminalsFeature>['createTaskRunner']
   status(): AppStatus
   /**
    * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
@@ -382,6 +384,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     countUnsavedDrafts: drafts.countUnsaved,
     transferSource: alwaysOn.transferSource,
     nodeHost: (...args) => nodeConnections.host(...args),
+    createTaskRunner: terminals.createTaskRunner,
     status,
     onStatusChange,
     resume: () => core.wake.resume(),

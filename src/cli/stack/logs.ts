@@ -3,9 +3,7 @@ import { truncationMarker, type LogLine } from '../../shared/model/containers/lo
 import type { Task } from '../../shared/model/swarm/task.ts'
 import { findServices, toShortName } from './findServices.ts'
 import type { Session } from './session.ts'
-import { sanitize } from './terminal.ts'
-
-const INTERRUPTED_EXIT_CODE = 130
+import { INTERRUPTED_EXIT_CODE, sanitize } from './terminal.ts'
 
 /** Returns the exit code. */
 export async function showLogs(session: Session): Promise<number> {

@@ -2,6 +2,7 @@ import { asAppError } from '../../shared/rpc/dispatch.ts'
 import type { StackVerb } from '../arguments.ts'
 import { deploy } from './deploy.ts'
 import { down } from './down.ts'
+import { exec } from './exec.ts'
 import { formatUsage } from './flags.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
 import { findRollbackTarget, showHistory, withRevisionOperand } from './history.ts'
@@ -24,7 +25,7 @@ const PROJECT_COMMANDS = {
   ps: listServices,
   logs: showLogs,
   down,
-  exec: notBuilt,
+  exec,
   run: notBuilt,
 }
 

@@ -22,6 +22,7 @@ import { withTerminalHints } from './terminalHints.ts'
 
 export interface Session {
   readonly client: Client
+  readonly runInTask: ReturnType<App['createTaskRunner']>
   readonly connectionId: string
   readonly address: string
   readonly options: Options
@@ -68,13 +69,13 @@ export async function withSession<T>(
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
     })
-    const client = localClient(contract, app.handlers, identifyCaller(user, env), {
-      mapOutput: withTerminalHints,
-    })
+    const caller = identifyCaller(user, env)
+    const client = localClient(contract, app.handlers, caller, { mapOutput: withTerminalHints })
+    const runInTask = app.createTaskRunner(caller)
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })
       : findCluster(options, await client.connections.list())
-    return await work({ client, connectionId: id, address, options, terminal, startDeadline })
+    return await work({ client, runInTask, connectionId: id, address, options, terminal, startDeadline })
   } catch (error) {
     if (!(error instanceof AppError)) throw error
     if (error.code === 'cancelled' && timeout?.aborted && !terminal.interrupt.aborted)
@@ -117,6 +118,11 @@ const clusterNotFoundError = ({ cluster }: Options, saved: readonly Connection[]
 /** Replaces the hints that depend on whether the cluster is saved in Swarmdeck. */
 function withConnectionHint(error: AppError, isSaved: boolean): AppError {
   const withHint = (hint: string) => AppError.fromData({ ...error.toData(), hint })
+  // `--host-key` names only the manager's key.
+  if (error.code === 'ssh.hostKeyUnknown' && error.details?.['node'] !== undefined)
+    return withHint(
+      'Verify the fingerprint, then add the key to ~/.ssh/known_hosts, for example by logging in to that address with ssh.',
+    )
   if (error.code === 'ssh.hostKeyUnknown')
     return withHint(
       `Verify the fingerprint, then ${isSaved ? 'trust it in Swarmdeck' : 'pass it with --host-key'} or add the key to ~/.ssh/known_hosts.`,

@@ -26,6 +26,7 @@ export interface Terminal {
   readonly interrupt: AbortSignal
 }
 
+export const INTERRUPTED_EXIT_CODE = 130
 const COLOR_CODES = { red: 31, green: 32, yellow: 33 }
 
 /** Strips control characters, so that labels and logs from the cluster cannot inject terminal escape codes. */

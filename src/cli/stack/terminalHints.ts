@@ -7,6 +7,7 @@ const DEFAULT_HINTS: ReadonlyArray<readonly [ErrorCode, string]> = [
   ['engine.notFound', 'Check the name, and that this is the right cluster.'],
   ['link.lost', 'Check the connection, then run the command again.'],
   ['connection.readOnly', 'To allow changes, turn off read-only mode for this cluster in Swarmdeck.'],
+  ['nodeLink.none', 'Only SSH reaches the other nodes, so connect with -H ssh://USER@MANAGER.'],
   ['swarm.locked', 'Run docker swarm unlock on the manager.'],
 ]
 

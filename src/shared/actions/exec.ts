@@ -48,6 +48,7 @@ const schema = z.object({
     .max(MAX_EXEC_TIMEOUT_SECONDS, TIMEOUT_RANGE)
     .default(DEFAULT_EXEC_TIMEOUT_SECONDS),
 })
+export const commandInput = schema.pick({ command: true, user: true, workdir: true })
 export type ExecAction = z.infer<typeof schema>
 
 export const dockerExecLine = (action: ExecAction, container: string): string =>

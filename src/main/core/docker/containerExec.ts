@@ -105,7 +105,7 @@ export async function* execStream(
  * Never rejects. If `input` throws, this function destroys the stream with that error, so the stream's reader
  * gets the error.
  */
-async function writeInput(
+export async function writeInput(
   stream: Duplex,
   input: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
@@ -161,12 +161,15 @@ interface OutputChunk {
 
 /**
  * Splits Docker's output into stdout and stderr. Each frame has an 8-byte header with its stream type and
- * length.
+ * length. The output of a TTY has no frames.
  */
-export async function* demultiplex(stream: AsyncIterable<unknown>): AsyncGenerator<OutputChunk> {
+export async function* demultiplex(
+  stream: AsyncIterable<unknown>,
+  hasTty = false,
+): AsyncGenerator<OutputChunk> {
   let buffered: Buffer = Buffer.alloc(0)
   /** Bytes remaining in the current frame. */
-  let remaining = 0
+  let remaining = hasTty ? Infinity : 0
   let isError = false
   for await (const chunk of stream) {
     if (!Buffer.isBuffer(chunk)) continue

@@ -1,12 +1,15 @@
-// Runs a command in a container without a TTY. The command is never retried. Docker is asked to confirm that
+// Runs a command in a container. The command is never retried. Docker is asked to confirm that
 // the command has exited, because a lost connection also ends the output.
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import type { ExecAction } from '../../../shared/actions/exec.ts'
+import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { demultiplex, execInContainer } from '../../core/docker/containerExec.ts'
+import { demultiplex, execInContainer, writeInput } from '../../core/docker/containerExec.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { createExec } from '../../core/docker/api/containers.ts'
@@ -26,9 +29,17 @@ const STOP_ATTEMPTS = 3
 export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'workdir'> {
   readonly getHost: (signal: AbortSignal) => Promise<Pick<Host, 'engine' | 'shell'>>
   readonly container: string
-  readonly timeoutMs: number
-  readonly onOutput: (bytes: Buffer) => void
-  readonly onDisconnect: () => void
+  /** `NAME=value` entries. */
+  readonly env?: readonly string[]
+  /** If reading fails, the command is stopped, so that it does not see a regular end of its input. */
+  readonly input?: AsyncIterable<Uint8Array> | readonly []
+  /** Requires `input`. After `onStart`, call its argument whenever the size changes. */
+  readonly tty?: { getSize(): TerminalSize; onStart(resize: () => void): void }
+  readonly timeoutMs?: number
+  /** The next chunk is read once the result resolves. `docker` marks the reason why the command could not start. */
+  readonly onOutput: (bytes: Buffer, source: 'stdout' | 'stderr' | 'docker') => void | Promise<void>
+  /** If set, a lost connection is restored to wait for the exit code. */
+  readonly onDisconnect?: () => void
 }
 
 export type CommandOutcome =
@@ -38,11 +49,12 @@ export type CommandOutcome =
    * exec instance.
    */
   | { readonly kind: 'disconnected'; readonly exitCode: number | null }
-  | { readonly kind: 'timedOut' | 'canceled'; readonly isStopped: boolean }
+  | { readonly kind: 'timedOut' | 'canceled'; readonly isStopped: boolean; readonly inputError?: string }
 
 interface StartedCommand extends CommandOptions {
   readonly execId: string
   readonly mark: string
+  readonly heldInput: AsyncIterable<Uint8Array>
 }
 
 /**
@@ -57,7 +69,7 @@ const argumentsOf = (command: ExecAction['command']): readonly string[] =>
  * `terminal.tooMany` or an `ssh.*` error. Later failures are reported in the result.
  */
 export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandOutcome> {
-  const { getHost, container, command, user, workdir, timeoutMs } = options
+  const { getHost, container, command, user, workdir, timeoutMs, env = [], input, tty } = options
   const setupSignal = withTimeout(signal, REQUEST_TIMEOUT_MS)
   const engine = await (await getHost(setupSignal)).engine(setupSignal)
   assertCapacity(engine)
@@ -66,20 +78,39 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
     AttachStdout: true,
     AttachStderr: true,
     Cmd: argumentsOf(command),
-    Env: [`SWARMDECK_COMMAND=${marker}`],
+    Env: [...env, `SWARMDECK_COMMAND=${marker}`],
+    ...(input && { AttachStdin: true }),
+    ...(tty && { Tty: true, ConsoleSize: [tty.getSize().rows, tty.getSize().cols] }),
     ...(user !== undefined && { User: user }),
     ...(workdir !== undefined && { WorkingDir: workdir }),
   }
   const execId = await createExec(engine, container, body, setupSignal)
   signal.throwIfAborted()
 
-  const started = { ...options, mark: marker, execId }
+  const inputFailed = new AbortController()
+  const canceled = AbortSignal.any([signal, inputFailed.signal])
+  async function* holdInput() {
+    try {
+      yield* input ?? []
+      // Ctrl+C also ends the program that writes to a pipe, and its signal is handled after that pipe's end.
+      await setImmediate()
+    } catch (error) {
+      inputFailed.abort(errorMessage(error))
+    }
+    // A TTY has no end of input.
+    if (canceled.aborted || tty) await new Promise(() => {})
+  }
+  const started = { ...options, mark: marker, execId, heldInput: holdInput() }
   const detach = new AbortController()
   try {
-    const interrupt = withTimeout(signal, timeoutMs)
+    const interrupt = timeoutMs === undefined ? canceled : withTimeout(canceled, timeoutMs)
     const result = await waitForOutcome(engine, started, interrupt, detach.signal)
     if (result !== null) return result
-    return { kind: signal.aborted ? 'canceled' : 'timedOut', isStopped: await stopCommand(started) }
+    return {
+      kind: canceled.aborted ? 'canceled' : 'timedOut',
+      ...(inputFailed.signal.aborted && !signal.aborted && { inputError: String(inputFailed.signal.reason) }),
+      isStopped: await stopCommand(started),
+    }
   } finally {
     detach.abort()
   }
@@ -104,7 +135,9 @@ async function waitForOutcome(
     const exitCode = await pollExitCode(engine, started.execId).catch(() => null)
     if (exitCode !== null) return { kind: 'exited', exitCode }
   }
-  if (!interrupt.aborted) started.onDisconnect()
+  if (interrupt.aborted) return null
+  if (started.onDisconnect === undefined) return { kind: 'disconnected', exitCode: null }
+  started.onDisconnect()
   while (!interrupt.aborted) {
     const requestSignal = withTimeout(interrupt, REQUEST_TIMEOUT_MS)
     const state = await inspect(started, requestSignal).catch(() => null)
@@ -120,13 +153,31 @@ async function waitForOutcome(
  */
 async function readOutput(
   engine: Engine,
-  { execId, onOutput }: StartedCommand,
+  { execId, onOutput, input, heldInput, tty }: StartedCommand,
   signal: AbortSignal,
 ): Promise<boolean> {
   let stream: Duplex | undefined
   try {
-    stream = await engine.docker.getExec(execId).start({ abortSignal: signal })
-    for await (const { bytes } of demultiplex(stream)) onOutput(bytes)
+    const exec = engine.docker.getExec(execId)
+    stream = await exec.start({
+      abortSignal: signal,
+      ...(input && { hijack: true, stdin: true, Tty: tty !== undefined }),
+    })
+    if (tty) {
+      const resize = () => void exec.resize({ w: tty.getSize().cols, h: tty.getSize().rows }).catch(() => {})
+      tty.onStart(resize)
+      // API 1.41 ignores `ConsoleSize`.
+      resize()
+    }
+    if (input) void writeInput(stream, heldInput, signal)
+    let isFirst = true
+    for await (const { isError, bytes } of demultiplex(stream, tty !== undefined)) {
+      // Docker sends a start error as a line of standard output.
+      const isSuspect = isFirst && !isError && bytes.subarray(-2).toString() === '\r\n'
+      isFirst = false
+      const state = isSuspect ? await inspectExec(engine, execId, signal) : null
+      await onOutput(bytes, state?.Pid === 0 && !state.Running ? 'docker' : isError ? 'stderr' : 'stdout')
+    }
     return true
   } catch (thrown) {
     const error = toAppError(thrown, 'The container')
@@ -163,12 +214,12 @@ async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal)
  * @returns whether the command is confirmed to have ended
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {
-  const { getHost, container, user, mark: marker } = started
+  const { getHost, container, user, mark: marker, tty } = started
   const signal = abortAfter(STOP_TIMEOUT_MS)
   try {
     const host = await getHost(signal)
     const inContainer = async (): Promise<string> => {
-      const script = ['sh', '-c', stopCommandScript(marker)]
+      const script = ['sh', '-c', stopCommandScript(marker, tty !== undefined)]
       const options = { signal, ...(user !== undefined && { user }) }
       return (await execInContainer(await host.engine(signal), container, script, options)).stdout
         .toString()
@@ -177,7 +228,10 @@ async function stopCommand(started: StartedCommand): Promise<boolean> {
     const onNode = async (pid: number): Promise<string> => {
       const shell = await host.shell(signal)
       return (
-        await shell.runOrThrow(stopCommandScript(marker, { pid, container }), { signal, asRoot: true })
+        await shell.runOrThrow(stopCommandScript(marker, tty !== undefined, { pid, container }), {
+          signal,
+          asRoot: true,
+        })
       ).trim()
     }
     // Retry, because a command that was just started may not have a process yet.

@@ -83,11 +83,13 @@ export const hangUpScript = (info: ShellInfo): string =>
  * Returns a script that stops a command and its descendants with SIGTERM, then with SIGKILL after about 5 s.
  * The script prints `stopped`, `survived` or `none` (no process found).
  * @param mark a value in the command's environment that identifies its processes
+ * @param hasTty if true, the script only sends SIGHUP, like closing a terminal window
  * @param onNode set this to run the script on the node instead of in the container. `pid` is the command's
  * PID on the node, and `container` is used to verify that the PID has not been reused.
  */
 export const stopCommandScript = (
   mark: string,
+  hasTty: boolean,
   onNode?: { readonly pid: number; readonly container: string },
 ): string =>
   [
@@ -106,7 +108,7 @@ export const stopCommandScript = (
     '  case $own in *" $p "*) ;; *" $2 "*|*" $4 "*) own="$own$p ";; *) continue;; esac',
     '  [ "$1" = Z ] || alive="$alive $p"',
     'done; done; [ -n "$alive" ]; }',
-    'scan && kill -TERM $alive',
+    hasTty ? 'scan && kill -HUP $alive; echo stopped; exit' : 'scan && kill -TERM $alive',
     'for i in 1 2 3 4 5 6 7 8; do scan || { echo stopped; exit; }; [ $i -le 5 ] || kill -KILL $alive; sleep 1; done',
     'echo survived',
   ].join('\n')

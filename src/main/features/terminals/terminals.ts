@@ -9,6 +9,7 @@ import {
   type TerminalSize,
   type TerminalTarget,
 } from '../../../shared/model/containers/terminal.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -16,6 +17,7 @@ import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sess
 import { findCurrentTask } from '../../core/state/findCurrentTask.ts'
 import { createDebugBackend } from './debugBackend.ts'
 import { createContainerBackend, createNodeBackend, type TerminalBackend } from './terminalBackend.ts'
+import { runCommand, type CommandOptions, type CommandOutcome } from './runCommand.ts'
 import type { ScreenItem } from './screen.ts'
 import type { Session } from './session.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -38,6 +40,13 @@ export interface TerminalOptions {
   readonly shell: string
   /** If empty, the container's default user is used. */
   readonly user: string
+}
+
+export interface TaskCommand extends Omit<CommandOptions, 'getHost' | 'container'> {
+  readonly connectionId: string
+  readonly task: Task
+  /** Limits the connection to the node, but not the command. */
+  readonly connectSignal: AbortSignal
 }
 
 /** Where the terminal actually runs. Differs from the requested target if the task has been replaced. */
@@ -125,6 +134,38 @@ export class Terminals {
     this.#registry.all.set(id, terminal)
     void session.start(resolved.backend, options.shell)
     return toTerminal(terminal, id)
+  }
+
+  /** Runs a command on the caller's streams. The audit log omits the command, which may contain secrets. */
+  async run(options: TaskCommand, caller: Caller, signal: AbortSignal): Promise<CommandOutcome> {
+    const { connectionId, task, connectSignal, user } = options
+    this.#registry.assertWritable(connectionId)
+    const nodeId = task.nodeId ?? ''
+    const { nodes } = await this.#deps.clusters.get(connectionId).feed.synced(connectSignal)
+    const node = nodes.get(nodeId)?.hostname ?? nodeId
+    const getHost = (each: AbortSignal) => this.#deps.nodeConnections.host(connectionId, nodeId, each)
+    await getHost(connectSignal).catch((error: unknown) => {
+      if (connectSignal.aborted) throw new AppError('cancelled', 'The command was not started.')
+      const { code, message, hint } = toAppError(error, node)
+      throw new AppError(code, `${task.name} runs on ${node}, which cannot be reached. ${message}`, {
+        hint,
+        details: { node },
+      })
+    })
+    const text = `${options.tty ? 'terminal' : 'command'} opened on ${node}${user ? ` as ${user}` : ''}`
+    const auditEnd = this.#registry.audit(
+      { connectionId, what: 'terminal.open', target: task.name, text },
+      caller,
+    )
+    try {
+      const outcome = await runCommand({ ...options, getHost, container: task.containerId ?? '' }, signal)
+      auditEnd(toAuditError(outcome))
+      return outcome
+    } catch (thrown) {
+      const error = toAppError(thrown, task.name)
+      auditEnd(new AppError(error.code, 'The command was not started.'))
+      throw error
+    }
   }
 
   find(id: string): Pick<Terminal, 'connectionId' | 'target' | 'name'> | null {
@@ -297,6 +338,12 @@ const toTerminal = ({ connectionId, options, resolved, session }: OpenTerminal, 
   shells: [...(session.shell?.shells ?? [])],
   state: session.state,
 })
+
+function toAuditError(outcome: CommandOutcome): AppError | null {
+  if (outcome.kind === 'disconnected') return new AppError('link.lost', 'The connection was lost.')
+  if (outcome.kind !== 'exited') return new AppError('cancelled', 'The command was interrupted.')
+  return outcome.exitCode === 0 ? null : new AppError('command.failed', `Exit code ${outcome.exitCode}`)
+}
 
 const describeOpened = ({ target, name, node, task }: ResolvedTarget, user: string) => ({
   target: name,

@@ -43,7 +43,8 @@ export async function openTlsConnection(
       secureContext,
       ...(isIP(host) === 0 ? { servername: host } : {}),
     })
-    socket.setNoDelay(true)
+    // Without keepalives, a stream would wait forever for a host that is gone.
+    socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_DELAY_MS)
     // A server without TLS may wait for more data instead of failing. Give the handshake a short timeout of
     // its own, so that the user sees a TLS error instead of the generic connection timeout.
     let handshakeTimer: NodeJS.Timeout | undefined
@@ -92,6 +93,7 @@ function findEarliestDate(dates: readonly (string | undefined)[]): string | null
 }
 
 const HANDSHAKE_TIMEOUT_MS = 4000
+const KEEPALIVE_DELAY_MS = 50_000
 
 const createHandshakeTimeoutError = (address: string): AppError =>
   new AppError(
