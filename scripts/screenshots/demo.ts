@@ -7,6 +7,7 @@ import { Welcome } from '../../e2e/pages/welcome.ts'
 import { errorMessage } from '../../src/shared/util/errorMessage.ts'
 import { type Camera, waitForRender, withWindow } from './takeScreenshot.ts'
 import {
+  deploySample,
   deployUpdate,
   editSettings,
   fillForm,
@@ -113,6 +114,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'palette', path: 'overview', act: (page) => page.keyboard.press('Control+K') },
   { name: 'not-found', path: 'services/nothing' },
   { name: 'operations', path: 'nodes', act: onNode('demo-node4', startDrain), narrow: true },
+  { name: 'project', path: 'deploy', act: deploySample, narrow: true },
   { name: 'stack-deploy', path: 'stacks/shop/edit', act: deployUpdate, narrow: true },
 ]
 

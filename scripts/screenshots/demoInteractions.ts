@@ -117,3 +117,16 @@ export async function deployUpdate(page: Page): Promise<void> {
   await press('Deploy shop')(page)
   await page.locator('[data-state][role=status]').waitFor()
 }
+
+/** Deploys the sample project with a domain, and opens its page. */
+export async function deploySample(page: Page): Promise<void> {
+  await press('Open the sample project')(page)
+  await page.getByRole('textbox', { name: 'Domain' }).fill('guestbook.example.com')
+  await press('Review and deploy')(page)
+  await press('Deploy guestbook')(page)
+  await page.locator('[data-state=converged][role=status]').waitFor({ timeout: 90_000 })
+  await page.getByRole('link', { name: 'Open guestbook', exact: true }).click()
+  await page.getByText('Live ·').waitFor()
+  // Wait for the first site check.
+  await page.waitForTimeout(10_000)
+}

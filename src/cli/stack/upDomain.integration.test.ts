@@ -47,7 +47,7 @@ test('sets up Traefik, closes the port, and keeps the domain until it is removed
   const output = await run(0, `up --domain web=Shop.test ${EMAIL}`)
   expect(output).toMatch(/port 80 of web, which is then no longer published[^]*X-Forwarded-Proto/)
   expect(output).toMatch(/is live at https:\/\/shop.test\/?\n/)
-  expect(output).not.toMatch(/routing mesh|Warning/)
+  expect(output).not.toMatch(/routing mesh|Warning|labels/)
   const routed = { rule: 'Host(`shop.test`)', port: '80', published: [], aliases: ['web', ''] }
   expect([await inspect(), await listServices()]).toEqual([routed, ['shop_web', 'traefik']])
 

@@ -1,5 +1,6 @@
 // Describes a stack's code and built images by their commit, without the internal names, constraints and labels.
 import { isBuildConstraint, isBuiltImage } from '../apps/localImages.ts'
+import { DOMAINS_LABEL } from './projectDomains.ts'
 import type { PlanField, PlanItem, StackPlan, StackRevision } from '../model/swarm/stack.ts'
 
 export type Code = Pick<StackRevision, 'commit' | 'subject' | 'isDirty'>
@@ -31,7 +32,7 @@ export const willBuild = ({ stack, builds = [] }: Changes, { kind, name }: PlanI
 export const withoutBuildFields = (changes: Changes, before = 'current build'): PlanItem[] =>
   changes.items.map((item) => {
     const isPending = willBuild(changes, item)
-    const fields = item.fields
+    const fields = withoutRouteLabels(item.fields)
       // The platforms are unknown until the image is built.
       .filter(({ name }) => !isPending || !name.startsWith('platforms.'))
       .flatMap((field) => hideBuildField(field, before, describeBuild(changes.code)))
@@ -41,6 +42,14 @@ export const withoutBuildFields = (changes: Changes, before = 'current build'): 
       ? { ...item, fields, note: item.note.replace(/\bwill\b/, 'may'), mayStay }
       : { ...item, fields }
   })
+
+/** A project's domains stand for the labels that route them. */
+function withoutRouteLabels(fields: readonly PlanField[]): readonly PlanField[] {
+  const domains = fields.find(({ name }) => name.endsWith(`labels.${DOMAINS_LABEL}`))
+  if (domains === undefined) return fields
+  const others = fields.filter((each) => each !== domains && !/labels\.traefik\./.test(each.name))
+  return [{ ...domains, name: 'domain' }, ...others]
+}
 
 /** Returns nothing for a constraint or label that only follows the image. */
 export function hideBuildField(field: PlanField, oldBuild: string, newBuild: string): PlanField[] {

@@ -33,13 +33,14 @@ export const joinFirstFew = (texts: readonly string[], separator: string): strin
 export const describeFields = (fields: readonly PlanField[]): string =>
   joinFirstFew(fields.map(describeField), ', ')
 
-/** Shows values only for the image, replicas and resources, because other fields can contain a secret. */
+/** Shows values only for the image, domain, replicas and resources, because other fields can contain a secret. */
 function describeField({ name, now, after }: PlanField): string {
   const label = name === 'resources.limits.memory' ? 'memory' : getFieldLabel(name)
   if (name === 'replicas' || name.startsWith('resources.')) {
     const [amount, unit] = now?.split(' ') ?? []
     return `${label} ${after?.endsWith(` ${unit}`) ? amount : (now ?? 'not set')} → ${after ?? 'not set'}`
   }
+  if (name === 'domain' && after !== null) return `domain ${after}`
   if (now === null || after === null) return `${label} ${now === null ? 'added' : 'removed'}`
   if (name !== 'image') return label
   // A reference has no spaces, so this describes a build.

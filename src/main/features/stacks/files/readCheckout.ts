@@ -1,9 +1,11 @@
 // Finds the commit that a folder on this computer has checked out.
 import { stackCode, type StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getHeadCommit } from '../../../core/git/queryGit.ts'
-import { createGitRunner } from '../../../core/git/runGit.ts'
+import { createGitRunner, type Git } from '../../../core/git/runGit.ts'
 
 const MAX_SUBJECT_CHARS = 200
+/** A submodule's files stay unchecked, because its configuration has its own filters. */
+const STATUS = ['--no-optional-locks', 'status', '--porcelain', '-unormal', '--ignore-submodules=dirty']
 
 export const toCode = ({ commit, subject }: { readonly commit: string; readonly subject: string }) => ({
   commit,
@@ -18,7 +20,7 @@ export async function readCheckout(folder: string, signal: AbortSignal): Promise
     const [head, changes] = await Promise.all([
       getHeadCommit(folder, deps, signal),
       // The line endings of a checkout on Windows are not changes.
-      git(['-c', 'core.autocrlf=input', '--no-optional-locks', 'status', '--porcelain', '-unormal']),
+      disableOwnFilters(git).then((env) => git(['-c', 'core.autocrlf=input', ...STATUS], { env })),
       git(['rev-parse', 'HEAD:./']),
     ])
     return stackCode.parse({ ...toCode(head), ...(changes !== '' && { isDirty: true }) })
@@ -26,6 +28,24 @@ export async function readCheckout(folder: string, signal: AbortSignal): Promise
     signal.throwIfAborted()
     return undefined
   }
+}
+
+/** `git status` runs filters, and a downloaded folder could define any command as one. Returns Git's variables. */
+async function disableOwnFilters(git: Git): Promise<Record<string, string>> {
+  const listed = await git(['config', '--list', '--name-only', '--show-scope', '-z'], { fullOutput: true })
+  const keys = listed
+    .split('\0')
+    .filter(
+      (key, index, all) => key.startsWith('filter.') && !['global', 'system'].includes(all[index - 1] ?? ''),
+    )
+  const first = Number(process.env['GIT_CONFIG_COUNT'] ?? 0)
+  return Object.fromEntries([
+    ['GIT_CONFIG_COUNT', String(first + keys.length)],
+    ...keys.flatMap((key, index) => [
+      [`GIT_CONFIG_KEY_${first + index}`, key] as const,
+      [`GIT_CONFIG_VALUE_${first + index}`, ''] as const,
+    ]),
+  ])
 }
 
 /** A build reads the folder later than its other files were read, so its code may have left their commit. */

@@ -1,0 +1,20 @@
+import { existsSync, utimesSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { readCheckout } from './readCheckout.ts'
+
+test.each(['clean', 'process'])('does not run a folder’s own %s filter', async (kind) => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const commit = repository.commit('Start', { '.gitattributes': 'page filter=a=b', page: 'one' })
+  const [page, marker] = [join(repository.url, 'page'), join(repository.url, '.git', 'ran')]
+  repository.git('config', `filter.a=b.${kind}`, `touch ${marker}`)
+  repository.git('config', 'filter.a=b.required', 'true')
+  const read = () => readCheckout(repository.url, new AbortController().signal)
+  utimesSync(page, 1, 1)
+  expect(await read()).toEqual({ commit, subject: 'Start' })
+  writeFileSync(page, 'two')
+  expect(await read()).toMatchObject({ commit, isDirty: true })
+  expect(existsSync(marker)).toBe(false)
+})
