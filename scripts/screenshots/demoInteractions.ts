@@ -127,6 +127,5 @@ export async function deploySample(page: Page): Promise<void> {
   await page.locator('[data-state=converged][role=status]').waitFor({ timeout: 90_000 })
   await page.getByRole('link', { name: 'Open guestbook', exact: true }).click()
   await page.getByText('Live ·').waitFor()
-  // Wait for the first site check.
-  await page.waitForTimeout(10_000)
+  await page.getByText(/No healthy tasks|Checking/).waitFor({ state: 'hidden' })
 }

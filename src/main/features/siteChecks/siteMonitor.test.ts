@@ -98,6 +98,12 @@ test('checks once a minute, and reports a failure after 30 more seconds', async 
   expect(await respond(ok, 60)).toEqual([])
 })
 
+test('checks a starting site more often, so that its first result is not outdated for long', async () => {
+  const { respond, network } = startMonitor({}, 1, { health: 'starting', running: 0 })
+  await respond(notFound, 60)
+  expect(network.requests).toBe(4)
+})
+
 test.each([
   ['has not been checked', true, ok, 0],
   ['works', true, ok, 120],

@@ -151,7 +151,8 @@ export class SiteMonitor {
         markUnknown(record, 'Not checked', 'The connection to the cluster failed during the check.')
       } finally {
         finished.abort()
-        record.dueAt = now + this.#deps.intervalMs / (record.failures > 0 ? 4 : 1)
+        const isUnsettled = record.failures > 0 || site.service.health === 'starting'
+        record.dueAt = now + this.#deps.intervalMs / (isUnsettled ? 4 : 1)
       }
     })
     await Promise.all(checks)
