@@ -174,7 +174,6 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
           {forms.reading.error !== null && <ErrorNotice error={errorData(forms.reading.error)} />}
           {gitStack !== null && (
             <RepositoryForm
-              key={gitStack.url}
               title="Git repository"
               submitLabel="Read repository"
               initial={gitStack}
