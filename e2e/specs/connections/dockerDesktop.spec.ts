@@ -59,7 +59,7 @@ for (const system of ['sid', 'sid-overlay2'] as const)
         const project = writeSite(swarmdeck.home, 'notes')
         writeFileSync(
           join(project, 'compose.yaml'),
-          "services:\n  web:\n    build: .\n    ports: ['8090:80']\n    volumes: ['data:/data', './index.html:/mounted.html']\nvolumes:\n  data:\n",
+          "services:\n  web:\n    build: .\n    ports: ['8090:80']\n    volumes: ['data:/data']\nvolumes:\n  data:\n",
         )
         const page = await desktop.open()
         const main = page.getByRole('main')
@@ -106,7 +106,6 @@ for (const system of ['sid', 'sid-overlay2'] as const)
         await screen.button('Review and deploy').click()
         await expect(stack.summary).toBeVisible(longTimeout)
         await checkPage('plan')
-        await expect(main).not.toContainText('could not check whether', { timeout: 1 })
         await expect(screen.region('Storage node')).toBeHidden()
         await stack.deploy('notes')
         await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)

@@ -249,9 +249,11 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   // The page has already looked for new commits, and Deploy must not rely on that answer.
   await screen.main.getByRole('switch', { name: 'Auto-deploy this branch' }).click()
   await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).not.toBeChecked()
-  git('checkout', '-q', 'live')
+  // By now, the repository belongs to the user that runs the app.
+  const trusted = ['-c', `safe.directory=${repository}`]
+  git(...trusted, 'checkout', '-q', 'live')
   writeFileSync(join(repository, 'deploy', 'motd.txt'), 'goodbye')
-  git('commit', '-qam', 'Say goodbye')
+  git(...trusted, 'commit', '-qam', 'Say goodbye')
   await screen.main.getByRole('link', { name: 'Deploy', exact: true }).click()
   await expect(stack.summary).toBeVisible()
   await stack.deploy('wiki')

@@ -22,6 +22,7 @@ interface Scenario {
   readonly live?: { readonly name: string; readonly path: string; readonly running?: number }
   readonly hasRun?: boolean
   readonly isRetry?: boolean
+  readonly existing?: readonly string[]
 }
 
 async function plan(scenario: Scenario) {
@@ -60,6 +61,7 @@ async function plan(scenario: Scenario) {
     state: sampleState({ nodes, services }),
     signal: new AbortController().signal,
     mayCreate,
+    existing: scenario.existing ?? [],
     retried: new Set(scenario.isRetry ? ['web'] : []),
     nodeHost: async (id) => {
       const disk = id === 'n1' ? node1 : node2
@@ -68,6 +70,11 @@ async function plan(scenario: Scenario) {
     },
   })
 }
+
+it('does not warn about an unreachable node if the path is known to exist', async () => {
+  expect((await plan({ node1: null })).findings).toHaveLength(1)
+  expect((await plan({ node1: null, existing: ['/srv/notes'] })).findings).toEqual([])
+})
 
 const web = { name: 'web', path: '/srv/notes' }
 const onShare = { path: '/mnt/nas/notes', node2: { share: 'mounted' } } as const

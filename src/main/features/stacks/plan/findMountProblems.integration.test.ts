@@ -1,6 +1,6 @@
 // These tests start the whole app and plan deploys against the demo cluster.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import type { StackPlan } from '../../../../shared/model/swarm/stack.ts'
+import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import * as hostFolders from '../../services/planHostFolders.ts'
 
@@ -26,6 +26,31 @@ function plan(text: string, env: Record<string, string> = {}): Promise<StackPlan
   )
 }
 const codesOf = ({ findings }: StackPlan): string[] => findings.map(({ code }) => code)
+
+it.each([
+  [true, ['/home/ada/app']],
+  [false, []],
+])(
+  'if a project is local (%s), the folders that were read exist on its node: %j',
+  async (isLocal, existing) => {
+    const spy = vi.spyOn(hostFolders, 'planHostFolders')
+    onTestFinished(() => spy.mockRestore())
+    const text = `services: { web: { image: web } }\nx-swarmdeck: { origin: folder, local: '${isLocal}' }`
+    const source: StackSource = {
+      files: [{ path: 'compose.yaml', text, encoding: 'utf8' }],
+      compose: ['compose.yaml'],
+      env: {},
+      profiles: [],
+      origin: { folder: '/home/ada', home: '/home/ada' },
+      listings: { app: { tracked: [], untracked: [], skippedLinks: [], read: 'all' } },
+    }
+    await app.handlers.stacks.plan(
+      { connectionId, stack: 'test', source, prune: false, resolveImage: 'never' },
+      app.context,
+    )
+    expect(spy.mock.calls[0]?.[1].existing).toEqual(existing)
+  },
+)
 
 it.each([
   ['browser', true, '/srv/a', true],
