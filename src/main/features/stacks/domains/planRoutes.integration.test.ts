@@ -1,0 +1,75 @@
+// Domains of a project from Git, and of one that is too large to share. upDomain.integration.test.ts has the rest.
+import { randomBytes } from 'node:crypto'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Access } from '../../../../shared/access/access.ts'
+import { action } from '../../../../shared/actions/index.ts'
+import { readRoute, type DomainOptions } from '../../../../shared/compose/projectDomains.ts'
+import { stackSource, type StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { startSharedSwarm } from '../../../../testing/stacks/sharedSwarm.ts'
+
+vi.setConfig({ testTimeout: 90_000 })
+
+type User = Awaited<ReturnType<Awaited<ReturnType<typeof startSharedSwarm>>['connect']>>
+const compose = (port: number, more = '') =>
+  `services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:${port}"]\n    deploy: { replicas: 0 }\n${more}`
+const withDomain = { domains: { web: { domains: ['shop.test'] } }, email: 'ops@shop.test' }
+
+async function plan(
+  { app: { handlers, context }, connectionId }: User,
+  files: StackSource,
+  options: DomainOptions,
+) {
+  const target = { connectionId, stack: 'shop' }
+  const { source } = await handlers.stacks.adapt({ ...target, source: files, choices: {} }, context)
+  const request = { ...target, source, prune: false, resolveImage: 'always', ...options } as const
+  return {
+    kind: 'stack.deploy',
+    stack: 'shop',
+    plan: (await handlers.stacks.plan(request, context)).id,
+  } as const
+}
+
+async function readWebRoute({ app: { handlers, context }, connectionId }: User) {
+  const { members } = await handlers.stacks.get({ connectionId, stack: 'shop' }, context)
+  return readRoute('shop_web', members[0]?.labels ?? {})
+}
+
+test('a new commit keeps the domain, also after a force push', async () => {
+  const ada = await (await startSharedSwarm()).connect('ada')
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  repository.commit('Start', { 'compose.yaml': compose(80) })
+  const { handlers, context } = ada.app
+  const files = await handlers.stacks.readGit({ url: repository.url, ref: '', path: '' }, context)
+  const deploy = await plan(ada, files, withDomain)
+  const access = { role: 'admin', stacks: new Map() } as unknown as Access
+  const scoped = { ...context, caller: { ...context.caller, access } }
+  await expect(
+    handlers.actions.run({ connectionId: ada.connectionId, action: action.parse(deploy) }, scoped),
+  ).rejects.toThrow('Setting up Traefik needs access to all stacks.')
+  expect(await ada.run(deploy)).toMatchObject({ state: 'converged' })
+  expect(await ada.redeploy()).toEqual([])
+
+  for (const port of [81, 82]) {
+    repository.commit('Move', { 'compose.yaml': compose(port) })
+    if (port === 82) repository.squash('Rewrite')
+    expect(await ada.run({ kind: 'stack.deployNewest', stack: 'shop' })).toMatchObject({ state: 'converged' })
+    expect(await readWebRoute(ada)).toEqual({ domains: ['shop.test'], port })
+  }
+})
+
+test('another installation keeps the domain of a revision whose files it cannot read', async () => {
+  const { connect } = await startSharedSwarm()
+  const configs = ['a', 'b'].map((path) => ({ path, text: randomBytes(600_000).toString('base64') }))
+  const toSource = (text: string, others: typeof configs = []) =>
+    stackSource.parse({ files: [{ path: 'compose.yaml', text }, ...others], compose: ['compose.yaml'] })
+  const ada = await connect('ada')
+  await ada.run(
+    await plan(ada, toSource(compose(80, 'configs: {a: {file: a}, b: {file: b}}'), configs), withDomain),
+  )
+  const bob = await connect('bob')
+  expect(await bob.revisions()).toMatchObject([{ filesUnavailable: true }])
+  expect(await bob.run(await plan(bob, toSource(compose(81)), {}))).toMatchObject({ state: 'converged' })
+  expect(await readWebRoute(bob)).toEqual({ domains: ['shop.test'], port: 81 })
+})
