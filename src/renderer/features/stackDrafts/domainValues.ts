@@ -29,12 +29,10 @@ export function toDomainOptions(
   { rows, email }: DomainValues,
   routed: readonly string[] = [],
 ): Validated<DomainOptions> {
-  const domains = Object.fromEntries([
-    ...routed.map((service) => [service, { domains: [] }] as const),
-    ...rows.map(
-      ({ service, text, port }) =>
-        [service, { domains: splitDomains(text), port: port || undefined }] as const,
+  const domains = Object.fromEntries(
+    [...routed.map((service) => ({ service, text: '', port: '' })), ...rows].map(
+      ({ service, text, port }) => [service, { domains: splitDomains(text), port: port || undefined }],
     ),
-  ])
+  )
   return validate(domainOptions, { domains, email: email.trim() || undefined })
 }
