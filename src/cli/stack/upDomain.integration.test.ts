@@ -34,7 +34,8 @@ async function start(...services: string[]) {
       aliases: TaskTemplate?.Networks?.map((each) => each.Aliases?.join() ?? ''),
     }
   }
-  const listServices = async () => (await docker.listServices()).map(({ Spec }) => Spec?.Name).toSorted()
+  const listServices = async () =>
+    (await docker.listServices()).map(({ Spec }) => Spec?.Name ?? '').toSorted()
   return { run, inspect, listServices, docker }
 }
 
