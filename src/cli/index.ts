@@ -2,6 +2,7 @@
 // Entry point for `swarmdeck`, `npm start` and `npm run serve`. Opens a window if Electron is available, and
 // falls back to the browser. Static imports here must work on old Node versions, because they load before the
 // version check. Other modules load on demand, so that `--help` starts quickly.
+import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { parseCommand, usage } from './arguments.ts'
 import { isNodeSupported, MIN_NODE_VERSION } from './supportedNode.ts'
@@ -17,8 +18,9 @@ else if (command.kind === 'stack') {
   const { verb, args } = command
   await runOnSupportedNode([verb, ...args], async () => {
     hideExperimentalWarnings()
-    const { trustSystemCertificates } = await import('../main/core/platform/systemCertificates.ts')
-    trustSystemCertificates()
+    // Startup is most of the time of `exec`, which makes no HTTPS request and so needs no certificates.
+    if (verb === 'exec') await cacheCompiledCode()
+    else (await import('../main/core/platform/systemCertificates.ts')).trustSystemCertificates()
     const { runInProcess } = await import('./stack/runInProcess.ts')
     await runInProcess(verb, args)
   })
@@ -103,6 +105,13 @@ async function runOnSupportedNode(args: readonly string[], work: () => Promise<v
     `Swarmdeck needs Node.js ${MIN_NODE_VERSION} or newer (except 23), but you are running ${process.versions.node}`,
   )
   process.exitCode = node === null ? 1 : await runInstead(node, [process.argv[1] ?? '', ...args])
+}
+
+async function cacheCompiledCode(): Promise<void> {
+  const { startCompileCache } = await import('../main/core/platform/compileCache.ts')
+  const { platform, env } = process
+  const folder = resolve(homedir(), env.XDG_CACHE_HOME || '.cache', 'swarmdeck', 'code')
+  startCompileCache({ folder, entryFile: import.meta.filename, platform, env })
 }
 
 /** Node 22 warns on every start that SQLite is experimental. */

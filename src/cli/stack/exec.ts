@@ -12,6 +12,7 @@ import { INTERRUPTED_EXIT_CODE } from './terminal.ts'
 
 /** As a shell reports SIGPIPE. */
 const CLOSED_OUTPUT_EXIT_CODE = 141
+const KILLED_EXIT_CODE = 137
 
 /** Returns the command's exit code. */
 export async function exec(session: Session): Promise<number> {
@@ -90,7 +91,8 @@ export async function runInTask(session: Session, task: Task, command: readonly 
       AbortSignal.any([terminal.interrupt, outputClosed.signal]),
     )
     .finally(() => leaveRawMode())
-  if (hasTty && outcome.kind !== 'exited') stdout.write(RESET_MODES)
+  if (hasTty && (outcome.kind !== 'exited' || outcome.exitCode === KILLED_EXIT_CODE))
+    stdout.write(RESET_MODES)
   const printError = (message: string, hint: string) =>
     terminal.err(formatFinding({ severity: 'error', message, hint, place: null }))
   if (outcome.kind === 'disconnected')

@@ -1,5 +1,6 @@
 // Adapts an SSH channel to a socket for node:http. It buffers writes until the channel is open.
 import { Duplex } from 'node:stream'
+import { AppError } from '../../../shared/errors.ts'
 import type { Channel } from './hopClient.ts'
 
 const MAX_STDERR_CHARS = 4096
@@ -119,6 +120,9 @@ export class ChannelSocket extends Duplex {
       if (this.destroyed) return
       if (exitCode !== undefined && !this.#hasReceivedData)
         this.destroy(new CommandEnded(exitCode, this.#stderr.trim()))
+      // If `docker system dial-stdio` fails or is killed, its output is incomplete.
+      else if (exitCode !== undefined && exitCode !== 0)
+        this.destroy(new AppError('link.lost', 'The connection to Docker was lost.'))
       else if (this.readableEnded) this.destroy()
       else {
         this.once('end', () => this.destroy())

@@ -15,6 +15,7 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { createExec } from '../../core/docker/api/containers.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import { forwardOutput } from './forwardOutput.ts'
 import { assertCapacity, inspectExec } from './terminalBackend.ts'
 import { stopCommandScript } from './shellScripts.ts'
 
@@ -170,14 +171,19 @@ async function readOutput(
       resize()
     }
     if (input) void writeInput(stream, heldInput, signal)
+    const inspectNow = () => inspectExec(engine, execId, signal)
     let isFirst = true
-    for await (const { isError, bytes } of demultiplex(stream, tty !== undefined)) {
-      // Docker sends a start error as a line of standard output.
-      const isSuspect = isFirst && !isError && bytes.subarray(-2).toString() === '\r\n'
-      isFirst = false
-      const state = isSuspect ? await inspectExec(engine, execId, signal) : null
-      await onOutput(bytes, state?.Pid === 0 && !state.Running ? 'docker' : isError ? 'stderr' : 'stdout')
-    }
+    await forwardOutput(
+      demultiplex(stream, tty !== undefined),
+      async ({ isError, bytes }) => {
+        // Docker sends a start error as a line of standard output.
+        const isSuspect = isFirst && !isError && bytes.subarray(-2).toString() === '\r\n'
+        isFirst = false
+        const state = isSuspect ? await inspectNow().catch(() => null) : null
+        await onOutput(bytes, state?.Pid === 0 && !state.Running ? 'docker' : isError ? 'stderr' : 'stdout')
+      },
+      inspectNow,
+    )
     return true
   } catch (thrown) {
     const error = toAppError(thrown, 'The container')
