@@ -1,7 +1,7 @@
 // Creates all features in dependency order and combines them into the backend. The desktop app and the
 // browser host both use this backend.
 import net from 'node:net'
-import { contract, type Handlers } from '../shared/contract/index.ts'
+import { contract, type Caller, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/state/alert.ts'
 import type { Volume } from '../shared/model/data/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
@@ -52,6 +52,7 @@ import { createComposeProjectsFeature, prepareConversion } from './features/comp
 import { createShareLocationsFeature } from './features/shareLocations/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createFilesFeature } from './features/files/index.ts'
+import { withOneOffTask, type OneOffRequest } from './features/oneOffTasks/index.ts'
 import { createTasksFeature } from './features/tasks/index.ts'
 import { createTerminalsFeature } from './features/terminals/index.ts'
 import { waitAtMost } from '../shared/util/withTimeout.ts'
@@ -71,6 +72,7 @@ export interface App {
   readonly nodeHost: Core['nodeConnections']['host']
   /** For the command line. It is not in the contract, which cannot carry streams of bytes. */
   readonly createTaskRunner: ReturnType<typeof createTerminalsFeature>['createTaskRunner']
+  createOneOffRunner(caller: Caller): (request: OneOffRequest, signal: AbortSignal) => Promise<number>
   status(): AppStatus
   /**
    * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
@@ -385,6 +387,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     transferSource: alwaysOn.transferSource,
     nodeHost: (...args) => nodeConnections.host(...args),
     createTaskRunner: terminals.createTaskRunner,
+    createOneOffRunner: (caller) => (request, signal) =>
+      withOneOffTask(core, previewTools(clusters.connection(request.connectionId), caller), request, signal),
     status,
     onStatusChange,
     resume: () => core.wake.resume(),

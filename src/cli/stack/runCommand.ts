@@ -13,20 +13,20 @@ import { listServices } from './ps.ts'
 import { findStackName } from './readProject.ts'
 import { readSource } from './readStackFiles.ts'
 import type { Report } from './report.ts'
+import { runOneOff } from './run.ts'
 import { withSession, type Session } from './session.ts'
 import { showStatus } from './status.ts'
 import type { Terminal } from './terminal.ts'
 import { withTerminalHints } from './terminalHints.ts'
 import { up } from './up.ts'
 
-const notBuilt = () => Promise.resolve(1)
 const PROJECT_COMMANDS = {
   history: showHistory,
   ps: listServices,
   logs: showLogs,
   down,
   exec,
-  run: notBuilt,
+  run: runOneOff,
 }
 
 /** Returns the exit code: 0 for success, 1 for any failure, and 2 if `plan --exit-code` finds changes. */

@@ -23,6 +23,7 @@ import { withTerminalHints } from './terminalHints.ts'
 export interface Session {
   readonly client: Client
   readonly runInTask: ReturnType<App['createTaskRunner']>
+  readonly withOneOffTask: ReturnType<App['createOneOffRunner']>
   readonly connectionId: string
   readonly address: string
   readonly options: Options
@@ -71,11 +72,14 @@ export async function withSession<T>(
     })
     const caller = identifyCaller(user, env)
     const client = localClient(contract, app.handlers, caller, { mapOutput: withTerminalHints })
-    const runInTask = app.createTaskRunner(caller)
+    const runners = {
+      runInTask: app.createTaskRunner(caller),
+      withOneOffTask: app.createOneOffRunner(caller),
+    }
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })
       : findCluster(options, await client.connections.list())
-    return await work({ client, runInTask, connectionId: id, address, options, terminal, startDeadline })
+    return await work({ client, ...runners, connectionId: id, address, options, terminal, startDeadline })
   } catch (error) {
     if (!(error instanceof AppError)) throw error
     if (error.code === 'cancelled' && timeout?.aborted && !terminal.interrupt.aborted)

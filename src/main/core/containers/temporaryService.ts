@@ -28,6 +28,11 @@ const taskNetworks = z.object({
     z.object({ Network: z.object({ ID: text }).nullish(), Addresses: list(z.string()) }),
   ),
 })
+const template = z.looseObject({
+  ContainerSpec: z.looseObject({}),
+  Networks: z.array(z.looseObject({ Target: z.string() })).nullish(),
+  Placement: z.looseObject({}).nullish(),
+})
 
 export type TemporarySpec = Readonly<Record<string, unknown>> & { readonly Name: string }
 
@@ -54,6 +59,33 @@ export interface TemporaryService {
   readonly readTasks: (options?: ReadOptions) => Promise<TemporaryTask[]>
   /** Returns the last lines of one task or of all tasks, or no lines if the log cannot be read. */
   readonly readOutput: (taskId?: string) => Promise<string[]>
+}
+
+/** Runs a shell command once with a service's TaskTemplate. It has no aliases, so it gets none of the service's traffic. */
+export function createJobSpec(job: { name: string; command: string; template: unknown }): TemporarySpec {
+  const {
+    ContainerSpec: container,
+    Networks: networks,
+    Placement: placement,
+    ...rest
+  } = template.parse(job.template)
+  return {
+    Name: job.name,
+    Labels: {},
+    TaskTemplate: {
+      ...rest,
+      ContainerSpec: {
+        ...container,
+        Command: ['/bin/sh', '-c', job.command],
+        Args: [],
+        Healthcheck: { Test: ['NONE'] },
+      },
+      Placement: { ...placement, MaxReplicas: 0 },
+      Networks: (networks ?? []).map(({ Target }) => ({ Target })),
+      RestartPolicy: { Condition: 'none' },
+    },
+    Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
+  }
 }
 
 export const runTemporaryService = <T>(

@@ -1,6 +1,7 @@
 // Checks that a database server does not start on the data of another service or container.
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
+import { readOneOffs } from '../../core/containers/readOneOffs.ts'
 import {
   findEligibleNodes,
   nodeNames,
@@ -10,7 +11,7 @@ import {
 } from '../services/index.ts'
 import { asDataLoss, warning, type Check, type Facts, type Problem } from './check.ts'
 import { SECOND_SERVER_EFFECTS } from './checkDatabases.ts'
-import { findDatabaseServer, locateFile } from './databaseServer.ts'
+import { findDatabaseMounts, findDatabaseServer, locateFile } from './databaseServer.ts'
 import { findOtherServers, type OtherServer, type PlacedServer } from './findOtherServers.ts'
 
 interface StartingServer extends PlacedServer {
@@ -25,7 +26,17 @@ export const checkOtherServers: Check = async (services, facts) => {
   )
   if (starting.length === 0) return []
   const running = await readRunningServers(starting, facts)
+  const oneOffs = await readOneOffs(facts.engine, facts.signal)
   const problems = starting.map(async (own, index) => {
+    const holder = oneOffs.find(
+      ({ isActive, Spec }) => isActive && findDatabaseMounts(Spec, own.server).length > 0,
+    )
+    if (holder !== undefined && own.startsNow) {
+      const { source } = own.server.mount
+      const message = `${own.name} would start on ${source}, which a command of “swarmdeck run” is using.`
+      const hint = `Wait for the command, or end it with “docker service rm ${holder.Spec.Name}”.`
+      return asDataLoss(warning('plan.databaseInUse', own.name, message, hint), { volumes: [source] })
+    }
     const others = await findOtherServers(own, [...running, ...starting.slice(0, index)], facts)
     const found = others.map((other) => toProblem(own, other, facts))
     return found.find(({ harm }) => harm !== undefined) ?? found[0] ?? []

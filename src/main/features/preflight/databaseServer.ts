@@ -6,12 +6,13 @@ import {
   runsServer,
   serverArgs,
 } from '../../../shared/databases/databaseCommand.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { databaseKindOf, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
 import { classifyMount, hostPathOf, type MountFacts } from '../../../shared/storage/classifyMount.ts'
-import { cleanPath } from '../../../shared/storage/hostPaths.ts'
+import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { locationOf } from '../../../shared/storage/shareLocation.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
 import { mountsOf } from '../services/index.ts'
 import { isDisposable, mountAt } from './dataRisk.ts'
@@ -75,6 +76,27 @@ export const rootOf = (mount: MountFacts): string =>
 
 export const locateFile = ({ mount, file }: DatabaseServer, volumes?: NodeVolumes): string =>
   `${rootOf(resolveMount(mount, volumes))}/${file}`
+
+export const hasDatabaseImage = (spec: ServiceSpec): boolean =>
+  databaseKindOf(imageOf(spec), spec.Labels ?? {}) !== null
+
+/** Returns the mount paths at which a command could start a server on these files. An app may share a parent folder. */
+export const findDatabaseMounts = (
+  spec: ServiceSpec,
+  server: DatabaseServer,
+  volumes?: NodeVolumes,
+): string[] =>
+  mountsOf(spec).flatMap((mount) => {
+    const root = rootOf(resolveMount(toMountFacts(mount), volumes))
+    const subpath = spec.TaskTemplate?.ContainerSpec?.Mounts?.find(({ Target }) => Target === mount.Target)
+      ?.VolumeOptions?.Subpath
+    const isRelated = hasDatabaseImage(spec) || root === rootOf(resolveMount(server.mount, volumes))
+    return !mount.ReadOnly &&
+      isRelated &&
+      isWithin(locateFile(server, volumes), posix.join(root, subpath ?? ''))
+      ? mount.Target
+      : []
+  })
 
 /**
  * Returns the removed services whose data a changed service may take over, as after a rename. The preflight

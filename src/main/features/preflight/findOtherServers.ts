@@ -3,7 +3,7 @@ import { classifyMount, hostPathOf } from '../../../shared/storage/classifyMount
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import type { Facts } from './check.ts'
+import type { Facts, PreflightContext } from './check.ts'
 import { locateFile, resolveMount, type DatabaseServer, type NodeVolumes } from './databaseServer.ts'
 import { createHostPathReader } from './inspectLocalData.ts'
 import { readDatabaseContainers, readNodeVolumes, type DatabaseContainer } from './readDatabaseContainers.ts'
@@ -24,6 +24,8 @@ export interface OtherServer {
   readonly container?: DatabaseContainer
 }
 
+type Context = PreflightContext & Pick<Facts, 'nodes' | 'removedIds'>
+
 const TIMEOUT_MS = 10_000
 const CONCURRENCY = 16
 
@@ -31,7 +33,7 @@ const CONCURRENCY = 16
 export async function findOtherServers(
   own: PlacedServer,
   services: readonly PlacedServer[],
-  facts: Facts,
+  facts: Context,
 ): Promise<OtherServer[]> {
   const volumes = new Map<string, NodeVolumes>()
   const readHostPath = createHostPathReader([], facts)
@@ -78,7 +80,7 @@ export async function findOtherServers(
 /** Leaves out the nodes that fail or do not respond in time. */
 async function readNodes<T>(
   nodeIds: readonly string[],
-  { nodes, nodeHost, signal }: Facts,
+  { nodes, nodeHost, signal }: Context,
   read: (nodeId: string, engine: Engine, deadline: AbortSignal) => Promise<T>,
 ): Promise<ReadonlyMap<string, T>> {
   const results = new Map<string, T>()

@@ -326,6 +326,9 @@ export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 /** Marks a service that Swarmdeck creates and removes within one operation, such as the test of a share. */
 export const TEMPORARY_LABEL = 'swarmdeck.temporary'
 
+/** Marks the temporary service and container of `swarmdeck run`. The value is the stack's name. */
+export const ONE_OFF_LABEL = 'swarmdeck.one-off'
+
 /** Marks a service of a stopped stack. The value is the replica count before the stop, or `global`. */
 export const STOPPED_LABEL = 'swarmdeck.stopped'
 

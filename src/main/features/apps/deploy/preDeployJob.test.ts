@@ -1,5 +1,6 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { createJobSpec, runPreDeployJob } from './preDeployJob.ts'
+import { runPreDeployJob } from './preDeployJob.ts'
+import { createJobSpec } from '../../../core/containers/temporaryService.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { mockClock, startFastClock } from '../../../../testing/fastClock.ts'
 

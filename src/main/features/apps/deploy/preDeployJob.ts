@@ -1,25 +1,18 @@
 // Runs the pre-deploy command as a one-off job, with the new image and the app's networks, environment,
 // secrets and volumes.
-import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { StallTimer } from '../../../core/actions/progressPoller.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
+  createJobSpec,
   runTemporaryService,
   type TemporaryService,
-  type TemporarySpec,
 } from '../../../core/containers/temporaryService.ts'
 import { hasEnded } from '../../../core/state/taskPhase.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 1500
-
-const template = z.looseObject({
-  ContainerSpec: z.looseObject({}),
-  Networks: z.array(z.looseObject({ Target: z.string() })).nullish(),
-  Placement: z.looseObject({}).nullish(),
-})
 
 export interface PreDeployJob {
   readonly name: string
@@ -28,36 +21,6 @@ export interface PreDeployJob {
   readonly template: unknown
   /** The X-Registry-Auth header for the image. */
   readonly registryAuth?: string | undefined
-}
-
-/**
- * Builds the job's service spec. Network aliases are dropped, so that the job never receives the app's
- * traffic.
- */
-export function createJobSpec({ name, command, template: taskTemplate }: PreDeployJob): TemporarySpec {
-  const {
-    ContainerSpec: container,
-    Networks: networks,
-    Placement: placement,
-    ...rest
-  } = template.parse(taskTemplate)
-  return {
-    Name: name,
-    Labels: {},
-    TaskTemplate: {
-      ...rest,
-      ContainerSpec: {
-        ...container,
-        Command: ['/bin/sh', '-c', command],
-        Args: [],
-        Healthcheck: { Test: ['NONE'] },
-      },
-      Placement: { ...placement, MaxReplicas: 0 },
-      Networks: (networks ?? []).map(({ Target }) => ({ Target })),
-      RestartPolicy: { Condition: 'none' },
-    },
-    Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } },
-  }
 }
 
 /**

@@ -6,6 +6,7 @@ import type {
   SavedObject,
   SavedVolume,
 } from '../../../../shared/state/clusterDefinition.ts'
+import { TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { withPath } from '../../../../shared/util/json.ts'
@@ -60,7 +61,8 @@ function parseNetwork(raw: unknown): SavedObject {
 export const secretIdsOf = ({ spec }: { readonly spec: ServiceSpec }): string[] =>
   spec.TaskTemplate?.ContainerSpec?.Secrets?.map(({ SecretID }) => SecretID ?? '') ?? []
 
-const isScratch = (spec: ServiceSpec): boolean => spec.Labels?.[scratchLabel] !== undefined
+const isScratch = (spec: ServiceSpec): boolean =>
+  [scratchLabel, TEMPORARY_LABEL].some((label) => label in (spec.Labels ?? {}))
 
 const withReplicas = (spec: ServiceSpec, replicas: number | undefined): ServiceSpec =>
   replicas === undefined || !spec.Mode?.Replicated

@@ -41,7 +41,9 @@ export async function* withPrunedBuilds(
       ...live.services.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
     ])
     // Swarm would stop a task whose node loses a label that its service requires.
-    const constraints = live.services.flatMap(({ spec }) => summarizeSpec(spec).constraints)
+    const constraints = [...live.services, ...(live.oneOffs ?? [])].flatMap(
+      ({ spec }) => summarizeSpec(spec).constraints,
+    )
     const labels = new Set([
       ...[...images].flatMap((image) => parseBuiltImage(image)?.label ?? []),
       ...constraints.flatMap((each) => labelKeyOf(each) ?? []),

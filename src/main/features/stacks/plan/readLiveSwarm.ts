@@ -14,6 +14,7 @@ import { splitUpdatePin } from '../../services/index.ts'
 import { RESERVED_PREFIX, isReservedName } from '../../../core/docker/api/internalConfigs.ts'
 import { IDS_PER_REQUEST } from '../../../core/state/read/tasksByService.ts'
 import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import { ONE_OFF_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { PortSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 
@@ -61,6 +62,8 @@ export interface LiveObject {
 /** By default, includes the objects of all stacks, because a stack's ports and names can conflict with any of them. */
 export interface LiveSwarm {
   readonly services: readonly LiveService[]
+  /** The temporary services of `swarmdeck run`, which `services` omits. */
+  readonly oneOffs?: readonly LiveService[]
   readonly networks: readonly LiveNetwork[]
   readonly secrets: readonly LiveObject[]
   readonly configs: readonly LiveObject[]
@@ -135,7 +138,8 @@ export async function readLiveSwarm(
   )
   const unlistedIds = usedNetworkIds.filter((id) => !listedNetworks.some((network) => network.id === id))
   return {
-    services,
+    services: services.filter(({ labels }) => !(ONE_OFF_LABEL in labels)),
+    oneOffs: services.filter(({ labels }) => ONE_OFF_LABEL in labels),
     networks: [
       ...listedNetworks,
       ...(await readUnlistedNetworks(engine, unlistedIds, parseLiveNetwork, signal)),

@@ -1,5 +1,6 @@
 // Finds the objects to remove with a stack. Also finds which of them are still used by services outside
 // the stack.
+import { ONE_OFF_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from '../plan/readLiveSwarm.ts'
 
 export interface ObjectInUse {
@@ -31,7 +32,8 @@ export function planStackRemoval(
 ): StackRemoval {
   const inStack = <T extends { readonly stack: string | null }>(all: readonly T[]): T[] =>
     all.filter((each) => each.stack === stack)
-  const services = inStack(live.services)
+  const oneOffs = (live.oneOffs ?? []).map((each) => ({ ...each, stack: each.labels[ONE_OFF_LABEL] ?? null }))
+  const services = inStack([...live.services, ...oneOffs])
   const [secrets, configs, networks] = [inStack(live.secrets), inStack(live.configs), inStack(live.networks)]
   const candidates = [
     ...secrets.map(({ id, name }) => ({ id, what: `secret ${name}` })),
@@ -39,7 +41,7 @@ export function planStackRemoval(
     ...networks.map(({ id, name }) => ({ id, what: `network ${name}` })),
     ...[...new Set(volumeNames)].map((name) => ({ id: name, what: `volume ${name}` })),
   ]
-  const others = live.services
+  const others = [...live.services, ...oneOffs]
     .filter((each) => each.stack !== stack)
     .map(({ name, spec }) => ({ name, uses: new Set([...usedIds(spec), ...mountedVolumes(spec)]) }))
   return {

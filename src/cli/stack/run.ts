@@ -1,0 +1,45 @@
+// Runs a command in a temporary task of a deployed service.
+import type { OneOffRequest } from '../../main/features/oneOffTasks/index.ts'
+import { AppError } from '../../shared/errors.ts'
+import { shellWords } from '../../shared/text/shellWords.ts'
+import { parseCommandInput, runInTask } from './exec.ts'
+import { findServices } from './findServices.ts'
+import type { Session } from './session.ts'
+import { INTERRUPTED_EXIT_CODE } from './terminal.ts'
+
+/** Returns the command's exit code. */
+export async function runOneOff(session: Session): Promise<number> {
+  const { connectionId, options, terminal } = session
+  const given = shellWords(options.entrypoint ?? '')
+  if ('problem' in given) throw new AppError('input.invalid', `--entrypoint: ${given.problem}`, { hint: '' })
+  const words = [...given.words, ...options.command]
+  parseCommandInput(session, options.entrypoint === undefined ? ['sh', ...words] : words)
+  const [{ id: serviceId = '' } = {}] = await findServices(session)
+  const deadline = session.startDeadline()
+  let status = ''
+  const onStatus = (text: string) => {
+    status = text
+    terminal.showStatus?.(text)
+  }
+  const request: OneOffRequest = {
+    ...{ connectionId, serviceId, onStatus, onNote: terminal.err },
+    run: (task, { entrypoint, command, env }) => {
+      onStatus('')
+      const line =
+        options.entrypoint === undefined ? [...entrypoint, ...(words.length > 0 ? words : command)] : words
+      return runInTask(
+        { ...session, options: { ...options, variables: [...env, ...options.variables] } },
+        task,
+        line,
+      )
+    },
+  }
+  return session.withOneOffTask(request, deadline).catch((error: unknown) => {
+    terminal.showStatus?.('')
+    if (terminal.interrupt.aborted) return INTERRUPTED_EXIT_CODE
+    if (status === '' || !deadline.aborted) throw error
+    throw new AppError('timeout', `${status} did not finish in time.`, {
+      hint: 'To wait longer, increase --timeout.',
+    })
+  })
+}
