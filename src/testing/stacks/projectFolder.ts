@@ -28,11 +28,11 @@ export function createProjectFolder(name: string, files: Files, defaults: Partia
     write: (changed: Files) => writeFiles(folder, changed),
     /** Runs a command such as `up --dry-run`. `onOutput` sees the messages as they are printed. */
     async run(
-      line: string,
+      line: string | readonly string[],
       { onOutput, ...overrides }: Partial<Terminal> & { onOutput?: (text: string) => void } = {},
     ) {
-      const command = parseCommand(line.split(' '))
-      if (command.kind !== 'stack') throw new Error(`Not a stack command: ${line}`)
+      const command = parseCommand(typeof line === 'string' ? line.split(' ') : line)
+      if (command.kind !== 'stack') throw new Error(`Not a stack command: ${String(line)}`)
       const output = { out: '', err: '' }
       const streams = fakeStreams('', (stream, bytes) => {
         output[stream] += bytes.toString()

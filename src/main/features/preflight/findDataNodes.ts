@@ -9,28 +9,22 @@ import type { PreflightContext } from './check.ts'
 /** Returns null if any node will do. Throws AppError `data.atRisk` if the location is unknown. */
 export async function findDataNodes({ ID: id, Spec }: RawService, context: PreflightContext) {
   const { constraints, localVolumes, hostPaths, readOnlyPaths = [] } = summarizeSpec(Spec)
-  const sources = [...localVolumes, ...hostPaths, ...readOnlyPaths]
-  if (sources.length === 0) return null
+  const local = mountsOf(Spec).filter(({ Source }) => [...localVolumes, ...hostPaths, ...readOnlyPaths].includes(Source))
+  if (local.length === 0) return null
   const locate = async (before: RawSpec) => {
-    const change = {
-      id,
-      name: Spec.Name,
-      before,
-      after: { ...before, Mode: { Replicated: {} } },
-      restarts: true,
-    }
-    const deps = createAssessmentDeps([change], context.state.nodes, context)
-    return (await assessData([change], deps, context.signal))[0]?.location
+    const after = { ...before, Mode: { Replicated: {} } }
+    const changes = [{ id, name: Spec.Name, before, after, restarts: true }]
+    const deps = createAssessmentDeps(changes, context.state.nodes, context)
+    return (await assessData(changes, deps, context.signal))[0]?.location
   }
-  // If no task has run, the nodes are searched as for a stopped service, and also for read-only volumes.
-  const Mounts = mountsOf(Spec).flatMap((each) =>
-    sources.includes(each.Source) ? { ...each, ReadOnly: false } : [],
-  )
-  const TaskTemplate = { ...Spec.TaskTemplate, ContainerSpec: { Mounts } }
-  const location =
-    (await locate(Spec)) ?? (await locate({ ...Spec, TaskTemplate, Mode: { Replicated: { Replicas: 0 } } }))
+  // If no task has run, the nodes are searched as for a stopped service. Any copy of read-only data will do.
+  const isWriter = local.some(({ ReadOnly }) => !ReadOnly)
+  const Mounts = isWriter ? local : local.map((each) => ({ ...each, ReadOnly: false }))
+  const stopped = { ...Spec, TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec: { Mounts } } }
+  const last = await locate(Spec)
+  const location = last?.nodes.length ? last : await locate({ ...stopped, Mode: { Replicated: { Replicas: 0 } } })
   if (location === undefined) return null
-  if (location.nodes.length > 0 && location.isAmbiguous !== true) return location.nodes
+  if (location.nodes.length > 0 && !(isWriter && location.isAmbiguous)) return location.nodes
   const allowed = [...context.state.nodes.values()].filter((node) => meetsConstraints(node, constraints))
   if (allowed.length <= 1) return null
   const cause = location.isAmbiguous ? 'Several nodes have a copy' : 'Not all nodes could be searched'
