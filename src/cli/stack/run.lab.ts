@@ -2,6 +2,9 @@
 import { Writable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../e2e/lab/freshLab.ts'
+import { contract } from '../../shared/contract/index.ts'
+import { localClient } from '../../shared/rpc/localClient.ts'
+import { testApp } from '../../testing/appFixture.ts'
 import { labInputFor } from '../../testing/lab/labMachines.ts'
 import { createProjectFolder, labTerminal, type Files } from '../../testing/stacks/projectFolder.ts'
 
@@ -254,7 +257,7 @@ volumes: { data: {} }`,
     await buildImage('noshell', `'RUN busybox rm /bin/sh'`)
     await buildImage(
       'hour',
-      `'RUN busybox rm /bin/sleep; echo "busybox sleep 6" >/bin/sleep; busybox chmod +x /bin/sleep'`,
+      `'RUN busybox rm /bin/sh; (echo "#!/bin/busybox sh"; echo sleep 6) >/bin/sh; busybox chmod +x /bin/sh'`,
     )
     const stopped = 'deploy: { replicas: 0 }'
     const { run, hold } = await deploy('end', {
@@ -289,5 +292,27 @@ volumes: { data: {} }`,
     )
     await run(0, 'run web echo')
     expect(await listOneOffs('end')).toBe('')
+  })
+
+  test('is audited without secrets, hidden from the app, and refused if read-only', async () => {
+    const { run, hold } = await deploy('audit', {
+      'compose.yaml': `services: { web: { ${WEB}, ${on('node1')} } }`,
+    })
+    const app = await testApp()
+    onTestFinished(() => app.close())
+    const client = localClient(contract, app.handlers, app.context.caller)
+    const { id: connectionId } = await client.connections.add({ name: 'prod', endpoint: lab.ssh('node1') })
+    await client.connections.add({ name: 'view', readOnly: true, endpoint: lab.ssh('node1') })
+    const data = `--data ${app.home}/data`
+    const showStatus = vi.fn<(text: string) => void>()
+    expect(await run(1, `run --cluster view ${data} web echo`, { showStatus })).toContain('read-only')
+    expect(showStatus).not.toHaveBeenCalledWith(expect.stringContaining('node1'))
+    await run(0, `run --cluster prod ${data} -e KEY=hunter1 web echo hunter2`)
+    const audit = JSON.stringify(await client.actions.audit({}))
+    expect(audit).toContain('audit_web-run-')
+    expect(audit).not.toContain('hunter')
+    await hold('web')
+    const names = (await client.services.list({ connectionId })).map(({ name }) => name)
+    expect(names.filter((name) => name.startsWith('audit'))).toEqual(['audit_web'])
   })
 })

@@ -9,7 +9,9 @@ import type { PreflightContext } from './check.ts'
 /** Returns null if any node will do. Throws AppError `data.atRisk` if the location is unknown. */
 export async function findDataNodes({ ID: id, Spec }: RawService, context: PreflightContext) {
   const { constraints, localVolumes, hostPaths, readOnlyPaths = [] } = summarizeSpec(Spec)
-  const local = mountsOf(Spec).filter(({ Source }) => [...localVolumes, ...hostPaths, ...readOnlyPaths].includes(Source))
+  const local = mountsOf(Spec).filter(({ Source }) =>
+    [...localVolumes, ...hostPaths, ...readOnlyPaths].includes(Source),
+  )
   if (local.length === 0) return null
   const locate = async (before: RawSpec) => {
     const after = { ...before, Mode: { Replicated: {} } }
@@ -22,7 +24,9 @@ export async function findDataNodes({ ID: id, Spec }: RawService, context: Prefl
   const Mounts = isWriter ? local : local.map((each) => ({ ...each, ReadOnly: false }))
   const stopped = { ...Spec, TaskTemplate: { ...Spec.TaskTemplate, ContainerSpec: { Mounts } } }
   const last = await locate(Spec)
-  const location = last?.nodes.length ? last : await locate({ ...stopped, Mode: { Replicated: { Replicas: 0 } } })
+  const location = last?.nodes.length
+    ? last
+    : await locate({ ...stopped, Mode: { Replicated: { Replicas: 0 } } })
   if (location === undefined) return null
   if (location.nodes.length > 0 && !(isWriter && location.isAmbiguous)) return location.nodes
   const allowed = [...context.state.nodes.values()].filter((node) => meetsConstraints(node, constraints))

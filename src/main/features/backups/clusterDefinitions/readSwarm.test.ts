@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
 import { readSwarm } from './readSwarm.ts'
 
@@ -13,4 +14,12 @@ test('saves a service without the temporary changes of a running operation', asy
     Mode: { Replicated: { Replicas: 3 } },
     TaskTemplate: { Placement: { Constraints: ['node.role==manager'] } },
   })
+})
+
+test('omits a temporary service', async () => {
+  const swarm = new MemorySwarm()
+  for (const name of ['web', 'web-run']) swarm.add(name, { replicas: 0 })
+  swarm.update('web-run', (spec) => ({ ...spec, Labels: { [TEMPORARY_LABEL]: 'true' } }))
+  const { services } = await swarm.settle(readSwarm(null, swarm.context()))
+  expect(services.map(({ name }) => name)).toEqual(['web'])
 })

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { localImageName } from '../../../../shared/apps/localImages.ts'
+import { ONE_OFF_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
@@ -31,7 +32,11 @@ async function prune(histories: Record<string, StoredRevision[]>, running: Recor
       '/services': Object.entries(running).map(([stack, number]) => ({
         ID: stack,
         Version: { Index: 1 },
-        Spec: { Name: stack, Labels: { [STACK_LABEL]: stack }, ...specOf(number) },
+        Spec: {
+          Name: stack,
+          Labels: { [stack === 'run' ? ONE_OFF_LABEL : STACK_LABEL]: stack },
+          ...specOf(number),
+        },
       })),
       '/networks': [],
       '/secrets': [],
@@ -75,7 +80,7 @@ test('keeps the images of running services, and of stacks that share the reposit
     'my.app': [revision(6)],
     other: [revision(5)],
   }
-  expect(await prune(histories, { my_app: 8, duplicate: 4 })).toEqual([1, 2, 3, 5])
+  expect(await prune(histories, { my_app: 8, duplicate: 4, run: 2 })).toEqual([1, 3, 5])
 })
 
 test.each([

@@ -36,14 +36,13 @@ export async function* withPrunedBuilds(
     )
     for (const other of others) await history.sync(tools.connection.id, other, signal)
     const revisions = [stack, ...others].flatMap((each) => selectKeptRevisions(store.listAll(swarmId, each)))
+    const users = [...live.services, ...(live.oneOffs ?? [])]
     const images = new Set([
       ...revisions.flatMap(({ document }) => Object.values(document.images)),
-      ...live.services.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
+      ...users.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
     ])
     // Swarm would stop a task whose node loses a label that its service requires.
-    const constraints = [...live.services, ...(live.oneOffs ?? [])].flatMap(
-      ({ spec }) => summarizeSpec(spec).constraints,
-    )
+    const constraints = users.flatMap(({ spec }) => summarizeSpec(spec).constraints)
     const labels = new Set([
       ...[...images].flatMap((image) => parseBuiltImage(image)?.label ?? []),
       ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
