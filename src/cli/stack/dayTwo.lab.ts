@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab } from '../../../e2e/lab/freshLab.ts'
+import { ensureBuilt } from '../../../scripts/ensureBuilt.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
 import { createProjectFolder, labTerminal } from '../../testing/stacks/projectFolder.ts'
 
@@ -36,6 +37,7 @@ esac`,
 }
 
 test.skipIf(!canStartLab)('a project is used, removed and deployed again', { timeout: 900_000 }, async () => {
+  await ensureBuilt()
   const lab = await freshLab({ hosts: 2, managers: 1 })
   onTestFinished(() => lab.down())
   await lab.lab('databases')
