@@ -13,11 +13,9 @@ export const findFilledButtons = (page: Page): Promise<string[]> =>
     )
     probe.remove()
     const screen = [...document.querySelectorAll('[aria-modal=true]')].at(-1) ?? document.body
-    return (
-      [...screen.querySelectorAll('.mantine-Button-root')]
-        .filter((button) => button.checkVisibility() && fills.has(getComputedStyle(button).backgroundColor))
-        .map((button) => button.textContent.trim())
-        // The arrow of a split button has no text.
-        .filter((label) => label !== '')
-    )
+    return [...screen.querySelectorAll('.mantine-Button-root')]
+      .filter((button) => button.checkVisibility() && fills.has(getComputedStyle(button).backgroundColor))
+      .map((button) => button.textContent.trim())
+      // The arrow of a split button has no text.
+      .filter((label) => label !== '')
   })

@@ -29,20 +29,18 @@ export function unevenServices(
   const allTasks = [...tasks]
   const loads = loadsOf(allTasks, servicesById)
   const byService = Map.groupBy(allTasks, ({ serviceId }) => serviceId)
-  return (
-    [...servicesById.values()]
-      .filter(
-        ({ mode, health, spreadOver }) =>
-          mode.kind === 'replicated' &&
-          ['running', 'starting', 'degraded'].includes(health) &&
-          spreadOver.length === 0,
-      )
-      // A shortcut for large swarms: a service with at most one task per node is already balanced.
-      .filter(({ id }) => hasColocatedTasks(byService.get(id) ?? []))
-      .map((service) => spreadOf(service, allNodes, byService.get(service.id) ?? [], loads))
-      .filter(({ moves }) => moves > 0)
-      .sort((a, b) => b.moves - a.moves || a.service.name.localeCompare(b.service.name, 'en'))
-  )
+  return [...servicesById.values()]
+    .filter(
+      ({ mode, health, spreadOver }) =>
+        mode.kind === 'replicated' &&
+        ['running', 'starting', 'degraded'].includes(health) &&
+        spreadOver.length === 0,
+    )
+    // A shortcut for large swarms: a service with at most one task per node is already balanced.
+    .filter(({ id }) => hasColocatedTasks(byService.get(id) ?? []))
+    .map((service) => spreadOf(service, allNodes, byService.get(service.id) ?? [], loads))
+    .filter(({ moves }) => moves > 0)
+    .sort((a, b) => b.moves - a.moves || a.service.name.localeCompare(b.service.name, 'en'))
 }
 
 function hasColocatedTasks(tasks: readonly Task[]): boolean {

@@ -6,19 +6,8 @@ interface KeyPair {
   readonly public: string
 }
 
-/**
- * Generates an ed25519 or ECDSA P-256 key pair in OpenSSH format. The passphrase applies only to ed25519
- * keys. ssh2 1.17.0 cannot read about one in 150 of the ed25519 keys that it generates, so this function
- * retries until the key can be parsed.
- */
+/** Generates an ed25519 or ECDSA P-256 key pair in OpenSSH format. The passphrase applies only to ed25519 keys. */
 export function keyPair(type: 'ed25519' | 'ecdsa' = 'ed25519', passphrase?: string): KeyPair {
-  for (;;) {
-    const pair = generateKeyPair(type, passphrase)
-    if (!(ssh2.utils.parseKey(pair.private, passphrase) instanceof Error)) return pair
-  }
-}
-
-function generateKeyPair(type: 'ed25519' | 'ecdsa', passphrase: string | undefined): KeyPair {
   if (type === 'ecdsa') return ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 })
   if (passphrase === undefined) return ssh2.utils.generateKeyPairSync('ed25519')
   return ssh2.utils.generateKeyPairSync('ed25519', { passphrase, cipher: 'aes256-ctr', rounds: 4 })

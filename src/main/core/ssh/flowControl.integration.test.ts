@@ -5,6 +5,7 @@ import { setImmediate as nextTick } from 'node:timers/promises'
 import ssh2, { type ServerChannel } from 'ssh2'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
+import { getPath } from '../../../shared/util/json.ts'
 import { wrapSsh2Client } from './hopClient.ts'
 
 const { signal } = new AbortController()
@@ -55,7 +56,7 @@ async function connect(mbit: number) {
   // The types ask for a net.Socket, but ssh2 only needs a stream.
   Reflect.apply(Reflect.get(server, 'injectSocket'), server, [serverEnd])
   const ssh = new ssh2.Client()
-  ssh.connect({ sock: clientEnd, username: 'me', readyTimeout: 0 })
+  ssh.connect({ sock: clientEnd, username: 'me', readyTimeout: 0, strictVendor: false })
   await advanceUntil(once(ssh, 'ready'))
   const client = wrapSsh2Client(ssh)
   onTestFinished(() => client.destroy())
@@ -125,4 +126,29 @@ it('stops a download while nobody reads it, and then delivers every byte', async
   local.on('data', ({ length }: Buffer) => (received += length))
   await advanceUntil(once(local, 'end'))
   expect(received).toBe(8 * MIB)
+})
+
+describe('closing a channel whose ended input the server does not read', () => {
+  async function block() {
+    const { local, remote } = await connect(1000)
+    local.end(Buffer.alloc(8 * MIB))
+    await advance(3000)
+    // The server's own record, because its stream reports nothing while it is paused.
+    return { local, remote, readState: () => getPath(remote, 'incoming', 'state') }
+  }
+
+  it('reaches the server', async () => {
+    const { local, readState } = await block()
+    expect(readState()).toBe('open')
+    local.close()
+    await advance(200)
+    expect(readState()).toBe('closed')
+  })
+
+  it('is confirmed if the server starts it', async () => {
+    const { remote, readState } = await block()
+    remote.close()
+    await advance(300)
+    expect(readState()).toBe('closed')
+  })
 })

@@ -84,6 +84,12 @@ export class FlowControl {
   limit(channel: ClientChannel): ClientChannel {
     this.#limitUpload(channel)
     this.#limitDownload(channel)
+    // ssh2 defers closing until ended input is sent, which is never if the server has stopped reading.
+    const close = channel.close.bind(channel)
+    channel.close = () => {
+      Object.assign(channel, { _chunk: undefined, _chunkcb: undefined })
+      close()
+    }
     return channel
   }
 

@@ -22,13 +22,11 @@ export function describeServiceChanges(before: unknown, after: unknown, networks
     serviceFields(canonicalizeSpec(recordOf(spec), networks)),
   )
   if (previous === undefined || current === undefined) return []
-  return (
-    diffFields(previous, current, undefined)
-      // Omit platform changes, which are a side effect of changing the image.
-      .fields.filter(({ name }) => !name.startsWith('platforms.'))
-      .flatMap((field) => hideBuildField(field, 'previous build', 'another build'))
-      .map(describeField)
-  )
+  return diffFields(previous, current, undefined)
+    // Omit platform changes, which are a side effect of changing the image.
+    .fields.filter(({ name }) => !name.startsWith('platforms.'))
+    .flatMap((field) => hideBuildField(field, 'previous build', 'another build'))
+    .map(describeField)
 }
 
 /** The values of these fields are omitted entirely, because any part of them could be a password. */

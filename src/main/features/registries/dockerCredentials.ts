@@ -110,16 +110,14 @@ async function listHelperEntries(helper: string, deps: HelperDeps): Promise<Dock
   const { value, trouble: helperError } = await listHelper(helper, deps)
   const common = { source: 'helper', from: helper, trouble: helperError } as const
   if (helperError !== null) return [{ server: '', username: '', ...common }]
-  return (
-    Object.entries(value ?? {})
-      // Skip Docker Desktop's access and refresh tokens, which are not registry credentials.
-      .filter(([key]) => key !== '' && !/\/(?:access|refresh)-token\/?$/.test(key))
-      .map(([key, username]) => ({
-        server: normalizeRegistry(key),
-        username: username === '<token>' ? '' : username,
-        ...common,
-      }))
-  )
+  return Object.entries(value ?? {})
+    // Skip Docker Desktop's access and refresh tokens, which are not registry credentials.
+    .filter(([key]) => key !== '' && !/\/(?:access|refresh)-token\/?$/.test(key))
+    .map(([key, username]) => ({
+      server: normalizeRegistry(key),
+      username: username === '<token>' ? '' : username,
+      ...common,
+    }))
 }
 
 function listFileEntries(config: ConfigFile, from: string): DockerCredentialEntry[] {

@@ -45,8 +45,8 @@ const deployBody = z.object({
   name: stackName,
   /** The stack file's text. Multiple files are merged in order. */
   compose: z.union(
-    [composeText, z.array(composeText).min(1).max(20)],
-    'Specify the content of the stack file, or a list of up to 20 files.',
+    [composeText, z.array(composeText).min(1).max(20, 'Specify at most 20 files.')],
+    'Specify the content of the stack file, or a list of files.',
   ),
   env: variables.default({}),
   /** The files that the stack file refers to, as a map from path to text or a list of {path, text, encoding}. */
