@@ -86,7 +86,7 @@ describe.each([5, 10, 21, 23, 24, 26])('a database in format %i', (format) => {
     const endpoint = { kind: 'local', socket: socketPath } as const
     const { id } = await colleague.handlers.connections.add({ name: 'a', readOnly: false, endpoint }, context)
     const shared = testStack(colleague, id, 'hello')
-    const imported = (await shared.revisions()).slice(1).map(({ live: _, ...stored }) => stored)
+    const imported = (await shared.revisions()).slice(1).map((each) => ({ ...each, live: undefined }))
     expect(imported).toEqual(before.map((each) => ({ ...each, who: each.author })))
     expect(await shared.savedText()).toContain('nginx:${TAG}')
   })

@@ -4,7 +4,7 @@ import { commandInput } from '../../shared/actions/exec.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Task } from '../../shared/model/swarm/task.ts'
 import { joinNames } from '../../shared/text/strings.ts'
-import { findServices } from './findServices.ts'
+import { findService } from './findServices.ts'
 import { formatFinding } from './formatPlan.ts'
 import { enterRawMode, RESET_MODES } from './rawMode.ts'
 import type { Session } from './session.ts'
@@ -17,7 +17,7 @@ const KILLED_EXIT_CODE = 137
 /** Returns the command's exit code. */
 export async function exec(session: Session): Promise<number> {
   const { client, connectionId, options, startDeadline } = session
-  const [{ id = '', name = '' } = {}] = await findServices(session)
+  const { id, name } = await findService(session)
   const all = await client.services.tasks({ connectionId, service: id }, { signal: startDeadline() })
   // A task is `starting` until its health check passes, which may need this command.
   const tasks = all.filter(

@@ -8,6 +8,13 @@ import type { Session } from './session.ts'
 export const toShortName = (name: string, stack: string): string =>
   name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
 
+export async function findService(session: Session): Promise<Service> {
+  const [service] = await findServices(session)
+  if (service === undefined)
+    throw new AppError('engine.notFound', `${session.options.stack} has no services.`)
+  return service
+}
+
 /** Returns all services if the command names none. Throws AppError `engine.notFound` for an unknown stack or service. */
 export async function findServices({
   client,

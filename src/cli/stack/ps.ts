@@ -31,7 +31,12 @@ export async function listServices(session: Session, report: Report): Promise<nu
         return url?.url ?? `${port.published ?? ''}->${port.target}/${port.protocol}`
       })
       return {
-        ...{ name, image, health, running, desired, nextRunAt },
+        name,
+        image,
+        health,
+        running,
+        desired,
+        nextRunAt,
         runningImages: [...new Set(tasks.map((task) => task.image))],
         nodes: allNodes.flatMap((node) => (runsOn.has(node.id) ? node.hostname : [])),
         addresses: [...new Set([...findRoutes(service).map(({ url }) => url), ...published])],

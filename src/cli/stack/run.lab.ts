@@ -176,9 +176,8 @@ secrets: { token: { file: token.txt } }`,
     expect(await run(1, 'run never echo', stranger)).toContain('unknown which node has the data')
     await run(0, 'run free echo', stranger)
     await sh('docker node update --availability pause node2')
-    const paused = await run(1, 'run job echo').finally(() =>
-      sh('docker node update --availability active node2'),
-    )
+    const paused = await run(1, 'run job echo')
+    await sh('docker node update --availability active node2')
     expect(paused).toMatch(/is on node2.*paused/)
     expect(await sh('docker volume ls -q')).not.toMatch(/files|slot/)
     await sh('docker volume create files')
@@ -299,7 +298,7 @@ volumes: { data: {} }`,
       'compose.yaml': `services: { web: { ${WEB}, ${on('node1')} } }`,
     })
     const app = await testApp()
-    onTestFinished(() => app.close())
+    onTestFinished(async () => void (await app.close()))
     const client = localClient(contract, app.handlers, app.context.caller)
     const { id: connectionId } = await client.connections.add({ name: 'prod', endpoint: lab.ssh('node1') })
     await client.connections.add({ name: 'view', readOnly: true, endpoint: lab.ssh('node1') })

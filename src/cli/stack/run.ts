@@ -3,7 +3,7 @@ import type { OneOffRequest } from '../../main/features/oneOffTasks/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { shellWords } from '../../shared/text/shellWords.ts'
 import { parseCommandInput, runInTask } from './exec.ts'
-import { findServices } from './findServices.ts'
+import { findService } from './findServices.ts'
 import type { Session } from './session.ts'
 import { INTERRUPTED_EXIT_CODE } from './terminal.ts'
 
@@ -14,7 +14,7 @@ export async function runOneOff(session: Session): Promise<number> {
   if ('problem' in given) throw new AppError('input.invalid', `--entrypoint: ${given.problem}`, { hint: '' })
   const words = [...given.words, ...options.command]
   parseCommandInput(session, options.entrypoint === undefined ? ['sh', ...words] : words)
-  const [{ id: serviceId = '' } = {}] = await findServices(session)
+  const { id: serviceId } = await findService(session)
   const deadline = session.startDeadline()
   let status = ''
   const onStatus = (text: string) => {
@@ -22,7 +22,10 @@ export async function runOneOff(session: Session): Promise<number> {
     terminal.showStatus?.(text)
   }
   const request: OneOffRequest = {
-    ...{ connectionId, serviceId, onStatus, onNote: terminal.err },
+    connectionId,
+    serviceId,
+    onStatus,
+    onNote: terminal.err,
     run: (task, { entrypoint, command, env }) => {
       onStatus('')
       const line =

@@ -39,9 +39,7 @@ export async function chooseNode(service: RawService, spec: RawSpec, context: Pr
       )
     }
   }
-  const [{ message = '', hint = 'Restore the data from a backup.' } = {}] = findUnschedulable(
-    [{ name, spec }],
-    all,
-  )
+  const [problem] = findUnschedulable([{ name, spec }], all)
+  const { message, hint } = problem ?? { message: '', hint: 'Restore the data from a backup.' }
   throw errors[0] ?? new AppError('engine.conflict', `${intro}${message}`.trim(), { hint })
 }

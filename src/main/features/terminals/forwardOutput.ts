@@ -14,15 +14,16 @@ export async function forwardOutput<Chunk extends { readonly bytes: Buffer }>(
   let [queuedBytes, allowedBytes, isInspecting] = [0, 0, false]
   let written = Promise.resolve()
   let resume = (): void => {}
-  const timer = setInterval(async () => {
+  const timer = setInterval(() => {
     if (queuedBytes === 0) return
     if (isInspecting) {
       allowedBytes = Math.min(queuedBytes + READ_AHEAD_STEP_BYTES, MAX_READ_AHEAD_BYTES)
       return resume()
     }
     isInspecting = true
-    await inspect().catch(() => {})
-    isInspecting = false
+    void inspect()
+      .catch(() => {})
+      .finally(() => (isInspecting = false))
   }, CHECK_INTERVAL_MS)
   const isFull = () => queuedBytes > allowedBytes
   try {

@@ -43,7 +43,14 @@ test('a new commit keeps the domain, also after a force push', async () => {
   const { handlers, context } = ada.app
   const files = await handlers.stacks.readGit({ url: repository.url, ref: '', path: '' }, context)
   const deploy = await plan(ada, files, withDomain)
-  const access = { role: 'admin', stacks: new Map() } as unknown as Access
+  const access: Access = {
+    id: 'scoped',
+    role: 'admin',
+    clusters: null,
+    stacks: { names: new Set(['shop']), check: async () => {}, has: () => true },
+    find: () => ({}),
+    checkSource: () => {},
+  }
   const scoped = { ...context, caller: { ...context.caller, access } }
   await expect(
     handlers.actions.run({ connectionId: ada.connectionId, action: action.parse(deploy) }, scoped),
