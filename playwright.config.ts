@@ -1,6 +1,6 @@
 // End-to-end specs. By default, a spec runs in Electron against the demo engine, in `npm run test:all`. Tags change that:
 //   @lab      runs against real Docker
-//   @core     also runs in `npm run test:core`
+//   @core     also runs in `npm test -- --only core`
 //   @browser  runs in Chromium, on the browser host
 // After a build, `npx playwright test --grep-invert @lab` runs the specs that need no lab.
 import { defineConfig } from '@playwright/test'

@@ -32,11 +32,14 @@ export default defineConfig({
   test: {
     tags: [
       ...platformTags,
-      { name: 'core', description: 'Lab tests that `npm run test:core` runs.' },
-      { name: 'data', description: 'Lab tests of actions that can destroy data: `npm run test:data`.' },
+      { name: 'core', description: 'Lab tests that `npm test -- --only core` runs.' },
+      {
+        name: 'data',
+        description: 'Lab tests of actions that can destroy data: `npm run test:all -- --data`.',
+      },
       {
         name: 'incrementalData',
-        description: '`npm run test:data` also runs these with incremental backups.',
+        description: '`npm run test:all -- --data` also runs these with incremental backups.',
       },
     ],
     // These timeouts only catch hanging tests. They are generous, because the computer may be busy.
@@ -107,7 +110,7 @@ export default defineConfig({
         },
       },
       {
-        // Needs the test swarm in the virtual machine (`npm run test:vm`). Set SWARMDECK_VM to the VM's
+        // Needs the test swarm in the virtual machine (`npm run test:all -- --vm`). Set SWARMDECK_VM to the VM's
         // folder.
         extends: true,
         test: {
@@ -119,7 +122,7 @@ export default defineConfig({
         },
       },
       {
-        // Needs a lab that can reach the public registries: `npm run test:templates`.
+        // Needs a lab that can reach the public registries: `npm run test:all -- --templates`.
         extends: true,
         test: {
           name: 'templates',

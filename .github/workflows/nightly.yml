@@ -1,4 +1,4 @@
-# Runs every night: `npm run test:all` (one runner per part), `npm run test:package` and `npm run test:templates`.
+# Runs every night: `npm run test:all` (one runner per part), and its suites `--package` and `--templates`.
 # It also runs the VM tests on Engine 20.10, lists outdated images, and audits the npm packages.
 name: nightly
 on:
@@ -55,7 +55,7 @@ jobs:
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      - run: npm run test:package
+      - run: npm run test:all -- --package
 
   templates:
     runs-on: ubuntu-24.04
@@ -77,7 +77,7 @@ jobs:
       - run: npm ci
       # The lab's node copies this file, and cannot reach the container's resolver on 127.0.0.11.
       - run: echo 'nameserver 1.1.1.1' >/etc/resolv.conf
-      - run: npm run test:templates
+      - run: npm run test:all -- --templates
 
   test:
     needs: parts
@@ -113,7 +113,7 @@ jobs:
       - run: npm run test:all -- "$PART"
         if: matrix.part != 'vm-20.10'
         env: { PART: '${{ matrix.part }}' }
-      - run: LAB_SYSTEM=local npm run test:vm
+      - run: LAB_SYSTEM=local npm run test:all -- --vm
         if: matrix.part == 'vm-20.10'
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()

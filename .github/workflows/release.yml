@@ -90,7 +90,7 @@ jobs:
           sudo apt-get install -q -y --no-install-recommends ./dist/*.deb xvfb xauth
       - name: Test the packaged app
         shell: bash
-        run: ${{ matrix.launcher }} npm run test:package -- --executable ${{ matrix.executable }}
+        run: ${{ matrix.launcher }} npm run test:all -- --package --executable ${{ matrix.executable }}
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: installers-${{ matrix.os }}

@@ -53,4 +53,4 @@ jobs:
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm run test:full -- --no-lab
-      - run: npm run test:core -- --no-lab
+      - run: npm test -- --only core --no-lab

@@ -1,4 +1,4 @@
-// Deploys every built-in template with its real images. `npm run test:templates` starts the required lab.
+// Deploys every built-in template with its real images. `npm run test:all -- --templates` starts the required lab.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { hasLab } from '../../src/testing/lab/labMachines.ts'
 import { labApp, type LabApp } from '../../src/testing/lab/labApp.ts'

@@ -1,5 +1,6 @@
-// `npm test`, `npm run test:full` and `npm run test:core`. A failure does not stop the run.
+// `npm test` and `npm run test:full`. A failure does not stop the run.
 //   npm test -- --only types,unit         only these parts, which testSelection.ts lists
+//   npm test -- --only core               the lab tests and specs tagged `core`
 //   npm test -- --grep "drain"            only tests whose name contains this
 //   npm run test:full -- --skip quick     only the parts that `npm test` leaves out
 //   npm run test:full -- --no-lab         skips the tests on a real swarm (by default, CI fails if none can start)

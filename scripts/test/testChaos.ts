@@ -1,7 +1,7 @@
-// `npm run test:chaos`: runs random actions on a test swarm while injecting failures. After each step, it checks
-// that no data was lost.
-//   npm run test:chaos -- --seed 7 --minutes 10     stops starting new steps after 10 minutes
-//   npm run test:chaos -- --seed 7 --steps 12       replays the first 12 steps; with --list, only prints them
+// `npm run test:all -- --chaos`: runs random actions on a test swarm while injecting failures. After each step, it
+// checks that no data was lost.
+//   npm run test:all -- --chaos --seed 7 --minutes 10     stops starting new steps after 10 minutes
+//   npm run test:all -- --chaos --seed 7 --steps 12       replays the first 12 steps; with --list, only prints them
 //   --only restore,rule    skips steps of other kinds        --keep-going    continues after a violation
 //   --app FOLDER           tests the build in another checkout
 //   --destination incremental    backs up to S3 with restic instead of to a folder
@@ -129,7 +129,7 @@ function printSummary(): void {
     ...(options['keep-going'] ? ['--keep-going'] : []),
     ...(options.app === undefined ? [] : [`--app ${app}`]),
   ]
-  console.log(`Replay: npm run test:chaos -- ${replay.join(' ')}\n${formatSummary(counts)}`)
+  console.log(`Replay: npm run test:all -- --chaos ${replay.join(' ')}\n${formatSummary(counts)}`)
 }
 
 function saveLog(): void {

@@ -6,12 +6,12 @@ import { isOnPath } from '../lab/debianPackages.ts'
 import { root } from '../nodeVersion.mjs'
 import { run as runProgram } from '../processes.ts'
 import { applyExitCode, parseSummary } from './testReports.ts'
-import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
+import { filesTagged, isSelected, isSpec, readSource, requirementsOf } from './testParts.ts'
 import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
 import { type Outcome, playwright, skipped, vitest } from './testRunners.ts'
 
-/** The engines that `test:engines` covers in addition to the default lab. */
+/** The engines that `npm run test:all -- engines` covers in addition to the default lab. */
 export const engines = [
   { name: 'mixed', systems: ['sid', 'trixie', 'sid-overlay2'] },
   { name: '20.10', systems: ['local'] },
@@ -75,11 +75,13 @@ export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
 ]
 
 /** The tests of actions that can destroy data. */
-export const dataJobs = (run: TestRun): TestJob[] => [
-  ...filesTagged('data').map((file) => fileJob(run, file, { tag: 'data' })),
-  ...filesTagged('incrementalData').map((file) =>
-    fileJob(run, file, { tag: 'incrementalData', storage: 'incremental' }),
-  ),
+export const dataJobs = (run: TestRun, selectors: readonly string[] = []): TestJob[] => [
+  ...filesTagged('data')
+    .filter((file) => isSelected(file, selectors))
+    .map((file) => fileJob(run, file, { tag: 'data' })),
+  ...filesTagged('incrementalData')
+    .filter((file) => isSelected(file, selectors))
+    .map((file) => fileJob(run, file, { tag: 'incrementalData', storage: 'incremental' })),
 ]
 
 export const packageJob = (run: TestRun): TestJob => ({

@@ -1,6 +1,6 @@
-// `npm run test:oldestNode`: runs the built command, and the store and compression tests, on the oldest accepted Node.js.
-// It needs Linux.
-//   npm run test:oldestNode -- 24.0.0     another version
+// `npm run test:all -- --oldest-node`: runs the built command, and the store and compression tests, on the oldest
+// accepted Node.js. It needs Linux.
+//   npm run test:all -- --oldest-node 24.0.0     another version
 import { ensureNode } from '../../src/cli/ensureNodeVersion.ts'
 import { MIN_NODE_VERSION } from '../../src/cli/supportedNode.ts'
 import { runInstead } from '../../src/main/core/platform/endWithParent.mjs'

@@ -1,5 +1,6 @@
-// `npm run test:package`: packages the app for this system, starts it, and tests it over the Chrome DevTools Protocol.
-//   npm run test:package -- --executable PATH    tests an app that is already built or installed
+// `npm run test:all -- --package`: packages the app for this system, starts it, and tests it over the Chrome
+// DevTools Protocol.
+//   npm run test:all -- --package --executable PATH    tests an app that is already built or installed
 import assert from 'node:assert/strict'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { once } from 'node:events'

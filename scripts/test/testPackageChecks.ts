@@ -1,4 +1,4 @@
-// The checks of `npm run test:package`. They cover only problems that packaging can cause. The specs cover
+// The checks of testPackage.ts. They cover only problems that packaging can cause. The specs cover
 // the app's behavior.
 import assert from 'node:assert/strict'
 import { chmodSync, existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// The part of `npm run test:package` that needs a lab. The packaged app installs its always-on host on a node without
+// The part of testPackage.ts that needs a lab. The packaged app installs its always-on host on a node without
 // Node.js. The host then has to back up and send an alert while the app is closed, after a reboot.
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -11,8 +11,16 @@ import { failIfSkipped } from './testRunners.ts'
 const { values } = parseArgs({ options: { labs: { type: 'string', default: '4' } } })
 const labs = parseLabCount(values.labs)
 
+// Each seeded test uses its default seed, so that the check is repeatable.
+delete process.env['SEED']
+
 const run = new TestRun({ strict: true, packages: vmPackages })
 const jobs = [
+  {
+    ...fileJob(run, 'src/cli/stack/projectChanges.lab.ts', { grep: 'through 30 changes' }),
+    // The file is short but slow, so the usual estimate would start it too late.
+    estimatedSeconds: 1800,
+  },
   ...dataJobs(run),
   fileJob(run, 'e2e/specs/gettingStarted.spec.ts'),
   fileJob(run, 'e2e/specs/stacks/composeProject.spec.ts'),

@@ -1,4 +1,4 @@
-// Decides which parts `npm test`, `test:full` and `test:core` run, and describes the parts that they leave out.
+// Decides which parts `npm test` and `test:full` run, and describes the parts that they leave out.
 
 /** These parts must not install anything outside the clone. */
 const quick = ['types', 'lint', 'format', 'unit'] as const
@@ -15,10 +15,11 @@ export type PartName = (typeof partNames)[number]
 const partsByName = new Map<string, readonly PartName[]>([
   ['quick', quick],
   ['full', full],
+  ['core', ['workflow', 'lab', 'e2e']],
   ...partNames.map((name) => [name, [name]] as const),
 ])
 
-/** Both options are comma-separated lists of parts, `quick` and `full`. */
+/** Both options are comma-separated lists of parts, `quick`, `full` and `core`. */
 export function selectParts({ only = 'quick', skip = '' }: { only?: string; skip?: string }): Set<PartName> {
   const skipped = parseParts(skip)
   return new Set(parseParts(only).filter((name) => !skipped.includes(name)))

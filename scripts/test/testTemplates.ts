@@ -1,7 +1,7 @@
-// `npm run test:templates`: deploys every built-in template with its real images on a one-node test swarm.
+// `npm run test:all -- --templates`: deploys every built-in template with its real images on a one-node test swarm.
 // That swarm runs a separate Docker Engine, so a Docker installation on this computer is not used.
-//   npm run test:templates -- ntfy ghost       only these templates
-//   npm run test:templates -- --image IMAGE    replaces every image with IMAGE, to test this script itself
+//   npm run test:all -- --templates ntfy ghost       only these templates
+//   npm run test:all -- --templates --image IMAGE    replaces every image with IMAGE, to test this script itself
 //
 // While the test runs, IP forwarding and one NAT rule connect the lab to the internet. A template passes if its tasks
 // stay healthy and every address in its first-visit note responds. The lab's kernel may lack IPVS, so the test uses DNS

@@ -1,7 +1,7 @@
-// `npm run test:vm`: runs the tests that need NFS or IPVS on a swarm in a virtual machine (e2e/lab/vm-lab.sh).
+// `npm run test:all -- --vm`: runs the tests that need NFS or IPVS on a swarm in a virtual machine (e2e/lab/vm-lab.sh).
 // The disk image is built once. The VM boots in one to three minutes, and always shuts down when this process exits.
-//   npm run test:vm -- restore         runs only the files whose path contains "restore"
-//   LAB_SYSTEM=local npm run test:vm   uses Engine 20.10 instead of Debian's newest (sid)
+//   npm run test:all -- --vm restore         runs only the files whose path contains "restore"
+//   LAB_SYSTEM=local npm run test:all -- --vm   uses Engine 20.10 instead of Debian's newest (sid)
 import { mkdirSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'

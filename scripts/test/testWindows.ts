@@ -1,6 +1,6 @@
-// `npm run test:windows`: runs `npm test` and `swarmdeck up` with the Windows build of Node.js, under Wine
+// `npm run test:all -- --windows`: runs `npm test` and `swarmdeck up` with the Windows build of Node.js, under Wine
 // (e2e/lab/wine.sh). It needs root on Debian.
-//   npm run test:windows -- up     only this part (test or up)
+//   npm run test:all -- --windows up     only this part (test or up)
 import assert from 'node:assert/strict'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

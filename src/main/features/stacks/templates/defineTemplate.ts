@@ -41,7 +41,7 @@ export interface TemplateDefinition {
   }
   /** The upstream GitHub repositories and versions that the Compose file was last verified against. */
   readonly checkedAgainst: ReadonlyArray<{ readonly repository: string; readonly version: string }>
-  /** Hides an unverified template from the list. Deployed stacks and `test:templates` can still use it. */
+  /** Hides an unverified template from the list. Deployed stacks and the template tests can still use it. */
   readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
   /**
