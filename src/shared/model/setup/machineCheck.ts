@@ -119,7 +119,7 @@ export const machineFacts = z.object({
       defaultRoute: z.boolean(),
     }),
   ),
-  /** The server's IPv4 ranges and Docker subnets. `name` is a local Docker network or an interface. */
+  /** The server's IPv4 ranges and Docker subnets. `name` is the Docker network, interface or other source. */
   subnets: z.array(z.object({ subnet: z.string(), name: z.string(), isDocker: z.boolean() })).optional(),
   modules: z.object({
     overlay: z.enum(['yes', 'no', 'unknown']),

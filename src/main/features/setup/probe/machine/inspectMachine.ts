@@ -233,6 +233,8 @@ if [ -n "$images" ]; then report imageDir "$images"; space "$images" | each imag
 # Addresses, default routes and MTUs.
 ip -o addr show | each addr
 ip -4 route show | head -n 200 | each subnetRoute
+# With systemd-resolved, only the second file names the real servers.
+grep -hs '^nameserver' /etc/resolv.conf /run/systemd/resolve/resolv.conf | each dns
 grep -i '^[^[:space:]]*[[:space:]]*00000000[[:space:]]' /proc/net/route | each route
 grep '^00000000000000000000000000000000 00 ' /proc/net/ipv6_route | grep -v ' lo$' | each route6
 for d in /sys/class/net/*; do

@@ -117,6 +117,8 @@ describe('the inspection script', { tags: 'linux' }, () => {
     expect(system).toBe('Linux')
     expect(output.trim().endsWith('end .')).toBe(true)
     expect(facts.tools).toContain('tar')
+    const resolvConf = existsSync('/etc/resolv.conf') ? readFileSync('/etc/resolv.conf', 'utf8') : ''
+    for (const line of resolvConf.match(/^nameserver.*/gm) ?? []) expect(output).toContain(`dns ${line}\n`)
     expect(facts.memoryBytes).toBeGreaterThan(0)
     expect(facts.disk?.totalBytes).toBeGreaterThan(0)
   })

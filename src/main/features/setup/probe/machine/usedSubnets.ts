@@ -1,4 +1,4 @@
-// Lists the IPv4 ranges that a server already uses: its addresses, its routes and its local Docker networks.
+// Lists the IPv4 ranges that a server already uses: its addresses, routes, name servers and local Docker networks.
 import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { isWithin, parseSubnet } from '../../../../../shared/network/addresses.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
@@ -17,10 +17,12 @@ export function parseSubnets(lines: ScriptLines): UsedSubnets {
   const matches = [
     ...lines.all('addr').map((line) => /^\d+:\s+(?<name>[^\s@]+)\S*\s+inet\s+(?<range>\S+)/.exec(line)),
     ...lines.all('subnetRoute').map((line) => /^(?<range>[\d./]+) .*?\bdev (?<name>\S+)/.exec(line)),
+    // A company's network is often reached through the default route, so only its name server reveals it.
+    ...lines.all('dns').map((line) => /^nameserver\s+(?<range>[\d.]+)(?:\s|$)/.exec(line)),
   ]
   return withoutRepeats(
     matches.flatMap((match) => {
-      const { name = '', range = '' } = match?.groups ?? {}
+      const { name = 'the list of name servers', range = '' } = match?.groups ?? {}
       const subnet = range.includes('/') ? range : `${range}/32`
       return (parseSubnet(subnet)?.prefix ?? 0) < MIN_PREFIX_BITS ? [] : [{ subnet, name, isDocker: false }]
     }),
