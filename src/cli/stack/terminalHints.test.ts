@@ -12,6 +12,10 @@ test.each([
     classifyPullFailure('pull access denied')?.remedy ?? '',
     'Check the image name. To use registry credentials, run docker login and pass --with-registry-auth.',
   ],
+  [
+    'Add credentials for the base image’s registry in Settings ▸ Registries.',
+    'Run docker login for the base image’s registry on this computer.',
+  ],
 ])('rewrites “%s” for a terminal', (hint, expected) => expect(toTerminalHint(hint)).toBe(expected))
 
 test('rewrites advice at any depth, and leaves other text and the original alone', () => {

@@ -13,6 +13,7 @@ const DEFAULT_HINTS: ReadonlyArray<readonly [ErrorCode, string]> = [
 
 /** Parts of the window that have an equivalent on the command line. */
 const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
+  ['the base image’s registry in', 'Run docker login for the base image’s registry on this computer.'],
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
   ['“Rebuild with fresh base images”', 'To build them again, pass --rebuild.'],

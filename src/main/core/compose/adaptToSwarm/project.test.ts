@@ -349,14 +349,14 @@ describe('a service that Swarm cannot run', () => {
     'runtime: runc',
     'network_mode: host',
     'devices: [/dev/a], profiles: [usb]',
-  ])('is not one with %s', (setting) =>
+  ])('does not refuse a service with %s', (setting) =>
     expect(translate(services('a: { image: a }', `b: { image: b, ${setting} }`))).toMatchObject({
       problems: [],
       notes: [],
     }),
   )
 
-  it('is not one with another unsupported key, which is a warning', () => {
+  it('only warns about other unsupported keys', () => {
     expect(translate(text('pid: host'))).toMatchObject({ problems: [], notes: ['warning unsupported'] })
   })
 })
