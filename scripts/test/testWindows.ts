@@ -1,4 +1,4 @@
-// `npm run test:all -- --windows`: runs `npm test` and `swarmdeck up` with the Windows build of Node.js, under Wine
+// `npm run test:all -- --windows`: runs `npm test` and the project commands with the Windows build of Node.js, under Wine
 // (e2e/lab/wine.sh). It needs root on Debian.
 //   npm run test:all -- --windows up     only this part (test or up)
 import assert from 'node:assert/strict'
@@ -29,6 +29,13 @@ const FILES = {
   'start.sh': '#!/bin/sh\n/greet.sh >/www/index.html\nexec httpd -f -p 80 -h /www\n',
   'greet.sh': '#!/bin/sh\nprintf %s "$GREETING"\n',
 }
+/** Runs on Windows. It sends every byte value, including CR, LF and Ctrl+Z, through real pipes. */
+const PIPE_SCRIPT = `const assert = require('node:assert')
+const input = Buffer.from(Array.from({ length: 1e6 }, (_, index) => index % 256))
+const { status, stdout, stderr } = require('node:child_process').spawnSync(process.execPath, process.argv.slice(2), { input })
+assert.deepEqual([status, String(stderr)], [7, 'done\\n'])
+assert.ok(stdout.equals(input))
+`
 
 /** Returns the output, and throws if the command fails. */
 async function wine(...args: string[]): Promise<string> {
@@ -48,8 +55,8 @@ async function testUp(lab: FreshLab): Promise<void> {
   for (const [name, text] of Object.entries(FILES)) write(name, text.replaceAll('\n', '\r\n'))
   const address = lab.address('node1')
   const target = ['-H', `ssh://root@${address}`, '--host-key', lab.fingerprint('node1')]
-  const up = (...flags: string[]) =>
-    wine('node', FOLDER, 'C:\\src\\out\\main\\cli.js', 'up', ...target, ...flags)
+  const toArgs = (verb: string, ...args: string[]) => ['C:\\src\\out\\main\\cli.js', verb, ...target, ...args]
+  const up = (...flags: string[]) => wine('node', FOLDER, ...toArgs('up', ...flags))
 
   assert.match(await up('--dry-run'), /greet\.sh and start\.sh have Windows line endings/)
   for (const name of ['greet.sh', 'start.sh'] as const) write(name, FILES[name])
@@ -58,6 +65,18 @@ async function testUp(lab: FreshLab): Promise<void> {
   const get = async (path: string) => (await fetch(`http://${address}:8080${path}`)).text()
   assert.equal(await get('/'), 'año')
   assert.equal(await get('/page.txt'), 'one\r\ntwo\r\n')
+
+  write('pipe.cjs', PIPE_SCRIPT)
+  for (const verb of ['exec', 'run'])
+    await wine(
+      'node',
+      FOLDER,
+      'pipe.cjs',
+      ...toArgs(verb, '-T', 'web', 'sh', '-c', 'cat; echo done >&2; exit 7'),
+    )
+  assert.match(await wine('node', FOLDER, ...toArgs('ps')), /web +.*node1/)
+  await wine('node', FOLDER, ...toArgs('down'))
+  await assert.rejects(get('/'))
 }
 
 const [part] = process.argv.slice(2)
@@ -75,5 +94,5 @@ if (part !== 'test') {
   } finally {
     await lab.down()
   }
-  console.log('ok   swarmdeck up')
+  console.log('ok   swarmdeck up, exec, run, ps and down')
 }

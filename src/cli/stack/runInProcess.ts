@@ -66,8 +66,13 @@ export async function runInProcess(verb: StackVerb, args: readonly string[]): Pr
 
 /** Node's own streams treat a block device or a folder as empty, and overlook a partial write to a full disk. */
 function isOnDisk(fd: number): boolean {
-  const stats = fstatSync(fd)
-  return stats.isFile() || stats.isBlockDevice() || stats.isDirectory()
+  try {
+    const stats = fstatSync(fd)
+    return stats.isFile() || stats.isBlockDevice() || stats.isDirectory()
+  } catch {
+    // On Windows, this can fail for NUL and other devices.
+    return false
+  }
 }
 
 function writeToDisk(bytes: Buffer, _: string, done: (error?: Error) => void): void {
