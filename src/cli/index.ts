@@ -18,7 +18,7 @@ else if (command.kind === 'stack') {
   const { verb, args } = command
   await runOnSupportedNode([verb, ...args], async () => {
     hideExperimentalWarnings()
-    // Startup is most of the time of `exec`, which makes no HTTPS request and so needs no certificates.
+    // `exec` makes no HTTPS request, so it skips loading the certificates, which would slow its start.
     if (verb === 'exec') await cacheCompiledCode()
     else (await import('../main/core/platform/systemCertificates.ts')).trustSystemCertificates()
     const { runInProcess } = await import('./stack/runInProcess.ts')

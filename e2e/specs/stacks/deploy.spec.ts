@@ -246,7 +246,7 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   await screen.main.getByRole('link', { name: 'Open wiki' }).click()
   await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).toBeChecked()
 
-  // The page has already looked for new commits, and Deploy must not rely on that answer.
+  // The page has already checked for new commits. Deploy must check again.
   await screen.main.getByRole('switch', { name: 'Auto-deploy this branch' }).click()
   await expect(screen.main.getByRole('switch', { name: 'Auto-deploy this branch' })).not.toBeChecked()
   // By now, the repository belongs to the user that runs the app.

@@ -20,7 +20,7 @@ type Result = NonNullable<Report['deploy']>
 
 interface Request {
   readonly rollbackTarget?: StackRevision
-  /** It does not apply to a changed plan, because confirming that plan is a new request. */
+  /** Unused if the plan changes, because confirming the new plan counts as a new request. */
   readonly requested?: ActionOf<'stack.deploy'>['requested']
 }
 
@@ -97,7 +97,7 @@ async function showResult(
     if (options.verb === 'up' && result.state === 'converged') {
       const live = await findLiveRevision(session)
       const summary = `${live ? `Revision ${live.number}` : stack} is live${links?.replace(/^Open/, ' at') ?? ''}`
-      // The first sentence only sums up the steps. The next can say that a site could not be checked.
+      // The first sentence only summarizes the steps, but a later one may report an unchecked site.
       const text = [summary, ...result.detail.split('. ').slice(1)].join('. ')
       terminal.out('', { text: toProjectNames(text, plan), color: 'green' })
       return 0

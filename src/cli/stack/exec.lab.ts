@@ -102,7 +102,7 @@ describe.skipIf(!canStartLab)('exec', { timeout: 180_000 }, () => {
     ['SSH', 'web', () => ssh()],
     ['dial-stdio', 'web', () => ssh(2222)],
     ['a local socket', 'local', socket],
-  ])('pipes are exact over %s', async (_, service, toHost) => {
+  ])('passes binary data unchanged over %s', async (_, service, toHost) => {
     const echo = `${EXEC} ${service} sh -c 'cat >/copy; sleep 1; cat /copy; cat /copy >&2; exit 7'`
     const script = `cat random | ${echo} 2>err | cat >out; echo $?; cmp random out && cmp random err`
     expect(await run(script, toHost())).toEqual(success('7\n'))
@@ -119,7 +119,7 @@ describe.skipIf(!canStartLab)('exec', { timeout: 180_000 }, () => {
   })
 
   test('a slow reader gets the end of the output', async () => {
-    // Docker's buffers must be full when the command exits, so it ends as soon as it is blocked.
+    // The command exits as soon as a write blocks, so that Docker's buffers are still full.
     const fill = `i=0; while busybox timeout 1 head -c 4096 /dev/zero; do i=$((i+1)); done; echo $((i*4096)) >/sent`
     const { child, ended } = start(
       `exec 3<&0; ${EXEC} web sh -c '${fill}' </dev/null 2>/dev/null | (read <&3; wc -c)`,
@@ -136,7 +136,7 @@ describe.skipIf(!canStartLab)('exec', { timeout: 180_000 }, () => {
     expect(await run(`${EXEC} web echo >/dev/full`)).toEqual(failure(1, /incomplete.*ENOSPC/))
   })
 
-  test('neither a failed read nor Ctrl+C looks like the end of the input', async () => {
+  test('a failed read or Ctrl+C stops the command instead of closing its input', async () => {
     const command = `${EXEC} web sh -c 'touch /started; cat; touch /committed'`
     expect(await run(`${command} </`)).toEqual(failure(1, /input could not be read/))
     await inTask('rm -f /started')
@@ -203,7 +203,7 @@ describe.skipIf(!canStartLab)('exec', { timeout: 180_000 }, () => {
     )
   })
 
-  test('a cut cable ends the terminal, and the node is then reported as unreachable', async () => {
+  test('a lost connection ends the terminal, and the node is then reported as unreachable', async () => {
     const { expectRestored } = await openTerminal()
     await lab.lab('cut', 'node2')
     expect(await expectRestored(1)).toContain('was lost')

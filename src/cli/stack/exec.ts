@@ -10,7 +10,7 @@ import { enterRawMode, RESET_MODES } from './rawMode.ts'
 import type { Session } from './session.ts'
 import { INTERRUPTED_EXIT_CODE } from './terminal.ts'
 
-/** As a shell reports SIGPIPE. */
+/** The exit code that a shell reports for SIGPIPE. */
 const CLOSED_OUTPUT_EXIT_CODE = 141
 const KILLED_EXIT_CODE = 137
 
@@ -59,7 +59,7 @@ export async function runInTask(session: Session, task: Task, command: readonly 
   const { stdin, stdout } = terminal
   const hasTty = options.wantsTty && stdin.isTTY === true && stdout.isTTY === true
   const outputClosed = new AbortController()
-  // Waiting for each write keeps the memory constant, and the order of the two streams.
+  // Waiting for each write limits memory use, and keeps the two streams in order.
   const write = (stream: Writable, bytes: Buffer) =>
     new Promise<void>((written) =>
       stream.write(bytes, (error) => {

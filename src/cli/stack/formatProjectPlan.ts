@@ -58,13 +58,13 @@ export const toProjectNames = (
         : word,
     )
 
-/** A build's line stands for the services that only get its image. */
+/** A service whose only change is a new image is already listed in its build's line. */
 const listChanges = (plan: StackPlan): PlanItem[] =>
   withoutBuildFields(plan).filter(({ verb, mayStay }) => verb !== 'leave' && !mayStay)
 
 function describeChange(item: PlanItem, plan: StackPlan): string {
   const { verb, kind, name, fields } = item
-  // Of a new service's settings, only the node that keeps its data is not in the user's file.
+  // Show only a new service's storage node, because the user's file has its other settings.
   const settings = fields.flatMap(({ name: key, now, after }) => {
     if (verb === 'create') return key === 'placement.constraints' ? `${after}` : []
     if (key === 'image' && after?.includes(' ')) return willBuild(plan, item) ? [] : after

@@ -85,7 +85,7 @@ export const findLiveRevision = async (session: Session): Promise<StackRevision 
 export async function suggestRollback(session: Session): Promise<void> {
   const revisions = await readRevisions(session).catch(() => [])
   const previous = revisions.find(({ isPrevious }) => isPrevious)
-  // If the newest revision succeeded, it is not what stopped the service.
+  // A successful revision did not cause the outage, so a rollback would not help.
   if (previous === undefined || revisions[0]?.outcome === 'converged') return
   const { stack, host, hostKey, context, cluster, dataDir: data, keyFile } = session.options
   const flags = Object.entries({ host, 'host-key': hostKey, context, cluster, data, 'key-file': keyFile })

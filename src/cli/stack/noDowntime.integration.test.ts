@@ -34,7 +34,7 @@ function create(web: string, others = '') {
   return { name, target, run, runLine: (line: string) => project.run(line) }
 }
 
-test('a service that an earlier release deployed starts first with its next change, and not before', async () => {
+test('a service from an earlier release gets start-first only with its next change', async () => {
   const proxy = '  proxy: { image: "traefik:v3.3", command: --providers.docker, restart: always }\n'
   const { run, name } = create(CHECK, proxy)
   vi.spyOn(defaults, 'withUpdateDefaults').mockImplementation(({ spec }) => spec)

@@ -30,7 +30,7 @@ const CHANGES = 30
 /** Five revisions and the previous release. */
 const MAX_KEPT_VERSIONS = 7
 
-/** The folders start just below 20 files, above which they no longer become configs. */
+/** A folder with more than 20 files no longer becomes configs. Start with 19, so that the test crosses that limit. */
 const FIRST = { code: 0, greeting: 'hello', page: 'page 0', pages: 19, migrations: 19 }
 type Version = typeof FIRST
 

@@ -83,7 +83,7 @@ test('history and rollback need no stack name', async () => {
   expect(await run(0, 'rollback -p shop 1')).toContain('Rollback to revision 1')
   expect(await run(0, 'status')).toMatch(/^Swarm on/)
 
-  // A stack with such a name keeps its meaning.
+  // If a stack has a number as its name, the argument still names that stack.
   for (const tag of ['1.27', '1.28']) {
     write({ 'two.yml': `services: { web: { image: "nginx:${tag}" } }` })
     await run(0, 'deploy -c two.yml 2')
@@ -136,7 +136,7 @@ test('down asks before it loses a variable or a rotated secret', async () => {
   expect(await run(1, 'down')).toContain('permanently delete shop_key_v2 and POSTGRES_PASSWORD,')
 })
 
-test('the next up after down has the choices', async () => {
+test('up remembers the choices after down', async () => {
   const { run } = await start({
     'compose.yaml': compose('1.27', 'tool: { image: "nginx:1.27", restart: always, profiles: [tools] }'),
   })

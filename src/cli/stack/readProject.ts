@@ -32,7 +32,7 @@ async function locateProject(options: Options, terminal: Terminal) {
   const envFiles = options.envFiles.length > 0 || !listed ? options.envFiles : listed.split(',')
   const readsDotEnv = envFiles.length === 0 && !/^(1|t|true)$/i.test(disabled)
   const given = await readVariables({ ...options, envFiles }, terminal)
-  // Without -f, the current folder's `.env` can name the files. It then overrides the `.env` beside them.
+  // Without -f, the current folder's `.env` can set COMPOSE_FILE. Its values override the `.env` next to those files.
   const local = readsDotEnv && options.files.length === 0 ? await readDotEnv(terminal.cwd, given) : {}
   const { paths, hasNamedFiles } = await findFiles(options, { ...local, ...given }, terminal)
   const folder = dirname(paths[0] ?? '')

@@ -86,7 +86,7 @@ describe.skipIf(!canStartLab || !hasRelease)('a project that version 0.3 deploye
     await expectNotes(8080, 'code 2', 'one two')
   })
 
-  test('without a dropped mount of data changes no service', async () => {
+  test('changes no service if 0.3 kept all of its data mounts', async () => {
     const old = await importReleased<{ createProjectFolder: typeof createProjectFolder }>(
       'stacks/projectFolder.ts',
     )

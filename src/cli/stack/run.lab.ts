@@ -144,7 +144,7 @@ secrets: { token: { file: token.txt } }`,
     expect(await sh('docker network ls -q -f name=shop_; docker secret ls -q')).toBe('')
   })
 
-  test('stays with its data', async () => {
+  test('runs on the node that has the service’s data', async () => {
     const { run } = await deploy('data', { 'compose.yaml': `services: { free: { ${WEB}, ${on('node2')} } }` })
     const create = (name: string, options: string) =>
       sh(
@@ -253,7 +253,7 @@ volumes: { data: {} }`,
     await harmless.stop()
   })
 
-  test('explains each ending, and leaves nothing behind', async () => {
+  test('reports why the command ended, and removes its temporary service', async () => {
     await buildImage('noshell', `'RUN busybox rm /bin/sh'`)
     await buildImage(
       'hour',

@@ -148,7 +148,7 @@ test('takes over a stack of another origin only with --adopt', async () => {
   expect(await project.plan()).toMatchObject({ ok: true, changes: false })
 })
 
-test('prints results only for up, and keeps the form of deploy, rollback and --detach', async () => {
+test('uses the short output for up, but not for deploy, rollback or --detach', async () => {
   const project = create({ 'compose.yaml': web() })
   const { name } = project
   const deploy = `deploy -c compose.yaml ${name}`

@@ -88,7 +88,7 @@ test('says what a long build is doing, in place on a terminal', async () => {
   expect([shown.join('\n'), shown.at(-1)]).toEqual([expect.stringMatching(status), ''])
 })
 
-test('names changed settings in brief, a note only once, and never a build', async () => {
+test('summarizes changed settings, prints a note only once, and hides internal image names', async () => {
   const toFile = (replicas: number) =>
     `services: { web: { build: ., restart: always, volumes: [./src:/src], deploy: { replicas: ${replicas} } } }`
   const { run, write } = await start({
@@ -184,7 +184,7 @@ test('changes nothing if a build fails or is interrupted', async () => {
   expect([await engine.countImages(), await countRevisions()]).toEqual([0, 0])
 })
 
-test('does not give an image the name of files that changed during its build', async () => {
+test('does not tag an image if its files changed during the build', async () => {
   const { engine, run, write, report } = await start()
   engine.duringBuild = async () => write({ 'page.txt': 'edited' })
   expect(await run(1, 'up')).toContain('Its files changed after the plan was made')

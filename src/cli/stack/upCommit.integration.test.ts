@@ -101,7 +101,7 @@ test('discarding uncommitted changes is not a rollback', { tags: ['git'] }, asyn
   }
 })
 
-test('a folder that is in no commit names none', { tags: ['git'] }, async () => {
+test('a folder that was never committed has no commit', { tags: ['git'] }, async () => {
   const { folder, run, newest } = await start()
   await run('up')
   new TestRepository(`${folder}/..`).commit('Dotfiles', { '.gitignore': 'shop' })

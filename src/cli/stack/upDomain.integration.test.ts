@@ -112,7 +112,7 @@ test('refuses another stack’s domain, and a port that another stack holds', as
   expect(await run(1, 'up --domain web=shop.test')).toContain('old_web already has the domain shop.test')
   await run(0, 'up --domain web=other.test')
 
-  // Other changes are still possible without Traefik, and the email brings it back.
+  // Without Traefik, other changes still deploy, and `--email` sets it up again.
   await docker.getService('traefik').remove()
   expect(await run(0, 'up', [web(undefined, '1.28')])).toMatch(/Warning: A domain needs/)
   expect(await run(0, `up ${EMAIL}`, [web(undefined, '1.28')])).toContain('Traefik')

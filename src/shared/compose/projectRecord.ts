@@ -16,7 +16,7 @@ export const BUILD_NODE_CHOICE = 'buildOn'
 export const OVERRIDE_CHOICE = 'override'
 /** The ID of the choice that is `on` if the last command named the override file, which then is included. */
 export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
-/** Raise it if the same files get another translation, so that a merge does not take the old one for an edit. */
+/** Increase it if the same files are translated differently, so that a merge does not mistake that for an edit. */
 export const TRANSLATOR_VERSION = 2
 
 /** A `build` section. Variables are not expanded, because their values may be secret. */

@@ -1,4 +1,4 @@
-// Recognizes a deploy that has not had its turn. Scripts read the errors' details over REST.
+// Recognizes a deploy that has not applied any change. Scripts read the errors' details over REST.
 import { AppError, type AppErrorData } from '../errors.ts'
 import type { Operation } from './operation.ts'
 import { getStepFacts } from './legacyText.ts'

@@ -7,6 +7,6 @@ export const imageLabelPrefix = 'swarmdeck.app.'
 export const isImageConstraint = (constraint: string): boolean =>
   labelKeyOf(constraint)?.startsWith(imageLabelPrefix) === true
 
-/** The label means nothing to the user, and adding it by hand would claim an image that the node lacks. */
+/** Hides the internal label. A user who added it to a node would mark an image as present although it is missing. */
 export const describeConstraints = (constraints: readonly string[]): string[] =>
   constraints.map((each) => (isImageConstraint(each) ? 'has the built image' : each))

@@ -1,4 +1,4 @@
-// Tells which of a source's files belong to a mounted path.
+// Finds the files of a source that belong to a mounted path.
 import type { MountListing, StackFile, StackSource } from '../../../shared/model/swarm/stack.ts'
 
 /** Files that only keep a folder in Git, or describe it. */

@@ -8,7 +8,7 @@ import { hasEnded } from '../state/taskPhase.ts'
 
 export const ONE_OFF_LIMIT_MS = 60 * 60_000
 
-/** Nothing shows whether the process that created a service still runs, so only its task counts. */
+/** Decides by the service's task, because Docker cannot tell whether the process that created it still runs. */
 export async function readOneOffs(engine: Engine, signal: AbortSignal) {
   const filters = { label: [ONE_OFF_LABEL] }
   const services = (await listServices(engine, signal, { filters })).map((raw) => rawService.parse(raw))

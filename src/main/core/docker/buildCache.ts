@@ -1,4 +1,4 @@
-// Tells the build cache from the images in Docker's disk usage. With the containerd store, Docker counts most
+// Separates the build cache from the images in Docker's disk usage. With the containerd store, Docker counts most
 // of the cache as images.
 import { z } from 'zod'
 import type { NodeSpace } from '../../../shared/model/containers/image.ts'

@@ -43,7 +43,7 @@ it('prefers the selected node, then the node with the build cache, the least loa
   expect(() => chosen({ buildOn: 'node4' })).toThrow('The build node node4 is down.')
 })
 
-it('without metrics, prefers the largest and then the oldest worker whose image the manager can get', () => {
+it('without metrics, prefers the largest and then the oldest worker that can send the manager an image', () => {
   const chosen = (older: Partial<SwarmNode>, linked = ['m', 'newer', 'older'], builtOn = ''): string => {
     const swarm = [
       manager('m', { memoryBytes: 16 * GIB }),

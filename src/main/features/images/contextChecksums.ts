@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib'
 import { AppError } from '../../../shared/errors.ts'
 import type { TarEntry } from '../../core/docker/tar.ts'
 
-/** By an entry's `content`, which its copies share. */
+/** Keyed by an entry's `content`, because copies of the entry share that object. */
 const checksums = new WeakMap<object, number>()
 
 /** Git and editors keep writing here, so these files do not count as a build's input. */

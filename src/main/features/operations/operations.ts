@@ -78,7 +78,7 @@ export class Operations {
 
   constructor(deps: OperationsDeps) {
     this.#deps = deps
-    // A command prints the log, so no line may drop out between two of its reads.
+    // The command line polls this log to print it, so the log must keep every line until the next poll.
     if (deps.isOneShot) this.#list.maxLogLines = 2 * MAX_BATCH_LINES
     this.#progress = new ProgressTracker(deps, this.#list)
     const { signal } = deps.work

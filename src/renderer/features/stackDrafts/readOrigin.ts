@@ -1,4 +1,4 @@
-// Reads the folder or branch that a stack comes from, because a revision has only the files of that time.
+// Reads the current files from a stack's folder or branch, because a revision's files may be outdated.
 import { getProjectFolder, readProjectRecord } from '../../../shared/compose/projectRecord.ts'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'

@@ -43,7 +43,7 @@ export class ProjectFiles {
 
 const expandedRoots = new WeakMap<YAMLMap, YAMLMap>()
 
-/** A file limits how many nodes its aliases expand to in all, so this expands a document only once. */
+/** Expands each document only once, because the limit on expanded aliases applies to the whole file. */
 export function expandRoot(file: YamlFile, root: YAMLMap): YAMLMap {
   const expanded = expandedRoots.get(root) ?? file.expand(root)
   if (!isMap(expanded)) return root
@@ -63,7 +63,7 @@ export class ProjectReader {
   readonly needed = { compose: new Set<string>(), env: new Set<string>() }
   readonly problems: ComposeProblem[] = []
   readonly #files: ProjectFiles
-  /** By `range`, because a copy of a node shares that array. */
+  /** Keyed by `range`, because a copy of a node shares that array. */
   readonly #owners = new WeakMap<object, YamlFile>()
   #nodes = 0
   #documents = 0

@@ -139,7 +139,7 @@ export async function createBackups(
       run: (steps, signal) =>
         runBatch([...batch, ...reports], formatSummary, steps, signal, { sequential: true }),
     },
-    // Nobody previews a scheduled backup.
+    // Repeat the warning in the log, because a scheduled backup has no preview.
     warnings: (await findUnknownDatabases(plan, action, context)).map(
       ({ text, detail }) => `${text} ${detail}`,
     ),

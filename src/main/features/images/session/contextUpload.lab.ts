@@ -119,7 +119,7 @@ describe.skipIf(!hasLab)('the upload of a build context', () => {
     await expect(build(context, folder.at(''))).rejects.toThrow('Its files changed')
   })
 
-  it('gives a changed file without a time a later one, also after another client’s build', async () => {
+  it('gives a changed file from Git a newer timestamp, also after another client’s build', async () => {
     const key = `uploaded-${Date.now()}`
     const toContext = (page: string) =>
       contextFromFiles(

@@ -104,7 +104,7 @@ export class ContextUpload {
       entries,
       timeOf: async (entry) => {
         const checksum = await getChecksum(entry)
-        // BuildKit compares no content, so the checksum takes the place of the time's last digits.
+        // BuildKit compares times instead of content, so the checksum is encoded in the time's last digits.
         if (entry.mtime)
           return BigInt(entry.mtime.getTime()) * BigInt(NS_PER_MS) + BigInt(checksum % NS_PER_MS)
         const version = `${entry.path}\0${entry.mode}\0${sizeOf(entry)}\0${checksum}`

@@ -20,7 +20,7 @@ const files = {
 const timeout = 90_000
 
 describe.skipIf(!canStartLab)('a missing built image', () => {
-  test('is named as such, and a deploy brings it back', async () => {
+  test('is reported as missing, and a deploy restores it', async () => {
     const lab = await freshLab({ hosts: 3, managers: 1 })
     onTestFinished(() => lab.down())
     const docker = async (node: string, line: string) =>

@@ -159,7 +159,7 @@ async function readSecret(source: StackSource): Promise<Buffer | undefined> {
   return (await withContexts(origin, signal, (_, readSecrets) => readSecrets(settings)))['a']
 }
 
-test('a build secret arrives unchanged, and is no part of the name', async () => {
+test('a build secret arrives unchanged, and does not affect the image’s name', async () => {
   const project = createProjectFolder('shop', { ...withSecret('../token'), '../token': 'a\r\n' })
   const source = await readStackFolder(project.folder, signal)
   expect(String(await readSecret(source))).toBe('a\r\n')

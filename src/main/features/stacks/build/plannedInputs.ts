@@ -29,7 +29,7 @@ export const withPlannedInput = (
     await build(input, await readSecrets(settings))
     if (origin.kind !== 'folder') return
     const current = await read(settings)
-    // A file that was saved again with the same content is no change.
+    // A file that was saved again with the same content has not changed.
     if (describeFiles(current) !== describeFiles(input)) await verify(current)
   })
 

@@ -1,4 +1,4 @@
-// A build is named after its whole context, so another name can stand for the same image.
+// A build is named after its whole context, so two builds with different names can produce the same image.
 import { isBuildTag } from '../../../../shared/apps/localImages.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'

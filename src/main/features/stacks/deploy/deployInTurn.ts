@@ -87,7 +87,7 @@ export async function deployInTurn(
       return { state: 'done', detail: listWarnings().join(' '), facts: { warnings: listWarnings() } }
     },
   }
-  // While all listed steps are done, `deploy --detach` would assume that Docker has every change.
+  // Keep a step pending. Otherwise, `deploy --detach` would assume that Docker has accepted every change.
   const title = `${action.kind === 'stack.remove' ? 'Remove' : 'Deploy'} ${stack}`
   const upcoming = { title, state: 'waiting', detail: '' } as const
   const log = createDeployLog()

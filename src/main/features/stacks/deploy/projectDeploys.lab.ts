@@ -68,7 +68,7 @@ describe.skipIf(!canStartLab)('a project on two nodes', { timeout: 400_000 }, ()
   }
   const followRemedy = (output: string) => docker(1, /“docker (service scale .*?)”/.exec(output)?.[1] ?? '')
 
-  test('waits for a running migration, also if it fails, and names a way out if it hangs', async () => {
+  test('waits for a running migration, also if it fails, and explains how to cancel it', async () => {
     const project = await withMigration('waits')
     await project.leaveRunning('a')
     await project.end('b')

@@ -101,7 +101,7 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
   const setup = settings && { settings, after: after.map(({ name }) => name) }
   if (setup && !problems.some(({ severity }) => severity === 'error'))
     problems.push(await checkSetup(planning, setup))
-  // The services tell which routes exist, because the last deploy may have failed.
+  // Read the existing routes from the services, because the last deploy may have failed.
   const newDomains = services.flatMap(({ name: key }) => {
     const { domains = [], port } = routes[key] ?? {}
     const running = readRunningRoute(planning, key)
@@ -116,7 +116,7 @@ function readStoredRoutes(planning: Planning): ProjectRoutes | undefined {
     return planning.history
       .map(({ document }) => readProjectRecord(document.source)?.routes)
       .find((routes) => routes !== undefined)
-  // Only the author has the last revision, but its services show their domains.
+  // Only its author has the last revision's files, so read the domains from the running services.
   return Object.fromEntries(
     planning.file.services.flatMap(({ name }) => {
       const running = readRunningRoute(planning, name)
@@ -130,7 +130,7 @@ function readRunningRoute({ live, request }: Planning, key: string) {
   return readRoute(name, live.services.find((each) => each.name === name)?.spec.Labels ?? {})
 }
 
-/** A domain that the request gives to one service leaves any other. */
+/** Assigning a domain to one service removes it from the others. */
 function mergeChanges(
   stored: ProjectRoutes,
   { request: { domains: changes = {} } }: Planning,

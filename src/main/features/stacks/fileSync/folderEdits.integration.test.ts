@@ -47,7 +47,7 @@ async function startProject(more = '') {
   return { deck, first, read, plan, deploy, readSaved, promise }
 }
 
-test('an edit says that the folder undoes it, and only the plan that does so warns', async () => {
+test('an edit notes that the folder will undo it, and only the plan that undoes it warns', async () => {
   const { deck, read, plan, deploy, readSaved, promise } = await startProject()
   expect(lostIn(await plan(await read('warn')))).toEqual([])
   expect(await promise(setLevel('debug'))).toBe('The next deploy from the folder undoes this change.')
@@ -89,7 +89,7 @@ test('a plan names an edit from the stack editor, and an image that a rule saved
   expect(lostIn(await plan(await read()))).toEqual(['web: image 1.28 → 1.27'])
 })
 
-test('a move is kept, and a later plan does not repeat what was settled', async () => {
+test('a deploy keeps a move, and a later plan does not repeat the warning', async () => {
   const { deck, first, read, plan, promise } = await startProject(
     '    privileged: true\n    volumes: [data:/data]\nvolumes: { data: }\n',
   )

@@ -20,7 +20,7 @@ async function read(committed: Parameters<TestRepository['commit']>[1], untracke
   return { files, listings, count }
 }
 
-test('tells tracked files from local ones', { tags: 'git' }, async () => {
+test('separates tracked files from untracked files', { tags: 'git' }, async () => {
   const { listings } = await read(
     { ...compose('image: web', './db:/db', './app.conf:/app.conf'), 'db/ä/schema.sql': 'a' },
     { 'db/app.db': 'b', 'app.conf': 'c' },

@@ -104,7 +104,7 @@ export class StackFileReader {
     await this.#readMount(path, which, { files: MAX_FILES, bytes: MAX_TOTAL_BYTES })
   }
 
-  /** Reads all of the files or none, because a part of a folder must not pass for the whole. */
+  /** Reads all of the files or none, so that an incomplete folder is never deployed. */
   async #readMount(path: string, which: 'all' | 'tracked', limit: typeof SMALL_MOUNT): Promise<void> {
     const mount = this.#mounts.get(path)
     if (mount === undefined || (which === 'all' && !mount.isComplete)) return

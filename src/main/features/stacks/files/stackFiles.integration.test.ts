@@ -128,7 +128,7 @@ describe('importing a folder', () => {
     )
   })
 
-  it('does not take another YAML file for the Compose file', async () => {
+  it('does not mistake another YAML file for the Compose file', async () => {
     const other = { 'pnpm-lock.yaml': 'lockfileVersion: 9' }
     await expect(readStackFolder(folderWith(other), signal)).rejects.toMatchObject({
       details: { choices: [] },

@@ -44,7 +44,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     isUnattended: options.isUnattended,
   }
   const draft = planServices(input)
-  // Only the draft tells which local images to look for. A rollback must not restart a service for a newer build.
+  // The draft is needed to find the local images. A rollback must not restart a service for a newer build.
   const imageChanges = (rollbackTarget === undefined ? draft : []).flatMap(({ live: existing, spec }) =>
     existing === null ? [] : { id: existing.id, current: imageOf(existing.spec), requested: imageOf(spec) },
   )

@@ -68,7 +68,7 @@ function findOutdatedFiles(
     history.findLastIndex((each) => key(each.document.source) === key(files))
   // After a rollback, the newest revision has the older files.
   if (matchingRevision === undefined || findFirst(source) < findFirst(newest.document.source)) return []
-  // A new commit can restore earlier files, and a project's folder undoes an edit, of which the plan warns anyway.
+  // A new commit may restore earlier files on purpose. A folder that undoes an edit gets a separate warning.
   const { commit } = source.code ?? {}
   const isNewCommit = !history.some(({ revision }) => revision.commit === commit)
   const isCurrentFolder = commit === newest.revision.commit && readProjectRecord(source)?.origin === 'folder'

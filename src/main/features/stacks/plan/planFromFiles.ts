@@ -95,7 +95,7 @@ export async function planSource(
   const plan = toReviewablePlan(planning, planned, { file, source: versioned.source, check: unpinned.check })
   const result: PendingPlan = {
     ...planned,
-    // Changing the domains of the live revision is no rollback.
+    // Changing the domains of the live revision is not a rollback.
     rollbackTarget: request.domains ? undefined : request.rollbackTarget?.revision,
     plan: { ...plan, ...(source.code && { code: source.code }), ...(pinned && { storage: pinned.storage }) },
     newestRevision: planning.newest,

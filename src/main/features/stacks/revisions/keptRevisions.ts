@@ -11,7 +11,7 @@ const NEWEST_COUNT = 5
 export function selectKeptRevisions(history: readonly StoredRevision[]): StoredRevision[] {
   const lastSuccess = history.find(({ revision }) => revision.outcome === 'converged')
   const previous = findPreviousRelease(history)
-  // Only the next revision shows that a detached deploy has run.
+  // A detached deploy records no result, so only the next revision shows whether it ran.
   const proof =
     previous && previous.revision.outcome !== 'converged' && history[history.indexOf(previous) - 1]
   return history.filter(

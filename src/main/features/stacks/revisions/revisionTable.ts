@@ -259,7 +259,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       ),
     saveLog: (id, lines) =>
       withStoreErrors('save the log', () => {
-        // As one string, the log costs little when a revision is parsed.
+        // The log is stored as one string, so that it does not slow down parsing a revision.
         database
           .prepare("UPDATE stack_revisions SET document = json_set(document, '$.log', ?) WHERE id = ?")
           .run(JSON.stringify(lines), id)

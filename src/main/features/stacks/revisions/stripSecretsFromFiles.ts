@@ -60,7 +60,7 @@ export function toStoredSource(source: StackSource, file: ComposeFile): StackSou
   // If the stack uses a value that was removed from .env, keep the value in `env`, which is stored encrypted.
   const remaining = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
-  // A project from Git needs its build secrets for the next commit, as an app does. Others bring them each time.
+  // A project from Git needs its build secrets for the next commit. Other projects send them with each deploy.
   const isUsed = (name: string): boolean =>
     isEnvFile || file.read.variables.has(name) || (record?.origin === 'git' && buildSecrets.includes(name))
   const redactedVariables = [...dotEnvOf(source)].filter(

@@ -73,6 +73,6 @@ test('if the upload fails, a new volume is removed, and another volume keeps its
   expect((await fill(labels, { fails: 'upload' })).changes).toEqual(['create helper', 'upload', 'throw'])
 })
 
-test('fails if the helper stays, because the next plan would take the volume for incomplete', async () => {
+test('fails if the helper cannot be removed, because the volume would look incomplete', async () => {
   expect((await fill(null, { fails: 'remove helper' })).changes.at(-1)).toBe('throw')
 })

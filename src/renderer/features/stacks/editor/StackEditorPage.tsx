@@ -148,7 +148,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const [merge, setMerge] = useState<{ from?: GitLocation; choices?: ConflictChoices }>({})
   const locationKey = useLocation().key
   const latestFilesQuery = useQuery({
-    // With the location in the key, no visit gets the files of an earlier visit.
+    // The key includes the location, so that each visit reads the files again.
     queryKey: ['c', connectionId, 'newestFiles', stack, merge, locationKey],
     queryFn: ({ signal }): ReturnType<typeof readOrigin> => {
       if (!wantsProject) return client.stacks.newestFiles({ connectionId, stack, ...merge }, { signal })
