@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream'
 import { commandInput } from '../../shared/actions/exec.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Task } from '../../shared/model/swarm/task.ts'
-import { joinNames } from '../../shared/text/strings.ts'
+import { capitalize, joinNames, toSentence } from '../../shared/text/strings.ts'
 import { findService } from './findServices.ts'
 import { formatFinding } from './formatPlan.ts'
 import { enterRawMode, RESET_MODES } from './rawMode.ts'
@@ -17,7 +17,7 @@ const KILLED_EXIT_CODE = 137
 /** Returns the command's exit code. */
 export async function exec(session: Session): Promise<number> {
   const { client, connectionId, options, startDeadline } = session
-  const { id, name } = await findService(session)
+  const { id, name, desired } = await findService(session)
   const all = await client.services.tasks({ connectionId, service: id }, { signal: startDeadline() })
   // A task is `starting` until its health check passes, which may need this command.
   const tasks = all.filter(
@@ -34,9 +34,16 @@ export async function exec(session: Session): Promise<number> {
     throw new AppError('engine.notFound', `${name} has no running replica ${options.index}.`, {
       hint: `The running replicas are: ${joinNames([...new Set(indexes)].map(String), 20)}.`,
     })
-  throw new AppError('engine.conflict', `${name} has no running task.`, {
-    hint: 'See swarmdeck ps and swarmdeck logs for the reason. To use a temporary task instead, use swarmdeck run.',
-  })
+  const { reasons, ongoing } = await client.cluster.health({ connectionId }, { signal: startDeadline() })
+  const reason = [...reasons, ...ongoing].find(({ link }) => link?.id === id)
+  const cause = reason?.because ?? reason?.text ?? (desired === 0 ? 'It is stopped or has completed' : null)
+  throw new AppError(
+    'engine.conflict',
+    toSentence(`${name} has no running task${cause ? `. ${capitalize(cause)}` : ''}`),
+    {
+      hint: `${toSentence(reason?.remedy ?? 'See swarmdeck logs')} For a temporary task, use swarmdeck run.`,
+    },
+  )
 }
 
 /** Throws AppError `input.invalid`. */
