@@ -168,6 +168,10 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   since: z.iso.datetime(),
   /** Null while the alert is open. */
   endedAt: z.iso.datetime().nullable(),
+  /** When the problem itself began and ended, without the alert's delays. Missing in alerts of older releases. */
+  period: z
+    .object({ from: z.iso.datetime(), to: z.iso.datetime().optional(), isRepeated: z.boolean() })
+    .optional(),
   /** When the recovery was announced. Null if it has not been, and missing in responses from older releases. */
   resolvedAt: z.iso.datetime().nullish(),
   /** Set if the problem keeps returning. The message about the alert, or about its end, waits until then. */

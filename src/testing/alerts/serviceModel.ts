@@ -14,6 +14,8 @@ export interface ModelSpec {
   readonly maxAttempts: number
   /** Null without a health check. */
   readonly startPeriod: number | null
+  /** Checks are 30 seconds apart. */
+  readonly retries?: number
   readonly stopGrace: number
   readonly isStartFirst: boolean
   readonly hasPort: boolean
@@ -48,8 +50,7 @@ interface ModelTask {
   exitCode?: number
 }
 
-/** Docker's default: three checks, 30 seconds apart. */
-const UNHEALTHY_AFTER = 90
+const CHECK_INTERVAL = 30
 const OLD_TASK_TIMEOUT = 60
 const isOver = ({ state }: ModelTask): boolean =>
   ['complete', 'failed', 'rejected', 'shutdown'].includes(state)
@@ -136,7 +137,7 @@ export class ServiceModel {
             Healthcheck:
               spec.startPeriod === null
                 ? null
-                : { Test: ['CMD', 'check'], StartPeriod: spec.startPeriod * 1e9 },
+                : { Test: ['CMD', 'check'], StartPeriod: spec.startPeriod * 1e9, Retries: spec.retries },
           },
         },
       },
@@ -186,7 +187,7 @@ export class ServiceModel {
 
   #advance(task: ModelTask): void {
     const { pull, start, run, exitCode, isRejected } = task.behavior
-    const { startPeriod } = this.spec
+    const { startPeriod, retries = 3 } = this.spec
     const age = this.#now - task.since
     const isDue = this.#now >= task.dueAt
     if (task.desired === 'ready' && (isDue || (task.waitsFor && isOver(task.waitsFor)))) {
@@ -203,7 +204,7 @@ export class ServiceModel {
     } else if (task.state === 'starting' && age >= start) {
       this.#set(task, 'running', { message: 'started' })
       this.#stopOutdated(task.slot)
-    } else if (task.state === 'starting' && age >= (startPeriod ?? Infinity) + UNHEALTHY_AFTER) {
+    } else if (task.state === 'starting' && age >= (startPeriod ?? Infinity) + retries * CHECK_INTERVAL) {
       this.#set(task, 'failed', { error: 'dockerexec: unhealthy container' })
     } else if (task.state === 'running' && age >= run) this.#exit(task, exitCode)
   }

@@ -14,6 +14,7 @@ import {
   formatStackFile,
   PROXY_IMAGE,
   SERVE,
+  SLOW_IMAGE,
   STACK_NAMES,
   VOLUME_IMAGE,
   WEB_1,
@@ -102,6 +103,7 @@ export class ExistingSwarm {
       `docker tag ${proxyImage} ${PROXY_IMAGE}
       printf 'FROM ${WEB_1}\\nVOLUME /data' | docker build -q -t ${VOLUME_IMAGE} -
       docker push -q ${VOLUME_IMAGE}
+      printf 'FROM ${WEB_1}\\nHEALTHCHECK --interval=5s --start-period=30m CMD [ -e /up ] && true' | docker build -q -t ${SLOW_IMAGE} -
       docker network create -d overlay --attachable edge
       echo secret | docker secret create session -
       echo 'node={{.Node.ID}}' | docker config create --template-driver golang agent -

@@ -7,6 +7,8 @@ export const WEB_2 = 'registry.lab:5000/web:2.0'
 export const PROXY_IMAGE = 'registry.lab:5000/traefik:3'
 /** Declares `VOLUME /data`. */
 export const VOLUME_IMAGE = 'registry.lab:5000/notes:1.0'
+/** Its health check has a long start period, and passes once `/up` exists. */
+export const SLOW_IMAGE = 'registry.lab:5000/slow:1.0'
 const POSTGRES_IMAGE = 'registry.lab:5000/postgres:15'
 /** A file in this folder breaks the service that looks for it. */
 export const FAULTS_FOLDER = '/usr/local/lib/faults'
@@ -206,6 +208,15 @@ const stacks = {
       migrate: service('sleep 35', { ...onMain, ...untilSuccess }, { healthcheck: { test: 'exit 1' } }),
       gateway: service(SERVE, { mode: 'global', ...place('node.labels.gateway==true') }, hostPort(8084)),
       editor: service(SERVE, onMain),
+      portal: service(SERVE, { ...onMain, update_config: { order: 'start-first' } }),
+      ledger: service(
+        `trap "exit 1" USR1; [ ! -e /faults/ledger ] || sleep 70; date >/up; ${SERVE}`,
+        onMain,
+        {
+          healthcheck: { test: '[ -e /up ]', interval: '2s', start_period: '5m' },
+          volumes: [FAULTS],
+        },
+      ),
       invoices: service('sleep 20; exit 1', { ...onMain, replicas: 0, ...cron }),
     },
   },

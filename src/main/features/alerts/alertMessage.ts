@@ -163,8 +163,8 @@ function formatBody(
   const describe = state === 'resolved' ? describeEnd : describeCause
   const [first] = notifications
   if (first !== undefined && notifications.length === 1) {
-    const { remedy, since } = first.alert
-    return truncate(describe(first) || (remedy ?? `Since ${formatTime(since)}.`), maxLength)
+    const { remedy, since, period } = first.alert
+    return truncate(describe(first) || (remedy ?? `Since ${formatTime(period?.from ?? since)}.`), maxLength)
   }
   const lines: string[] = []
   let remaining = maxLength
@@ -180,14 +180,17 @@ function formatBody(
   return lines.join('\n')
 }
 
-function describeCause({ alert: { because, impact, since }, isReminder = false }: AlertNotification): string {
-  const age = isReminder || isLate(since) ? `Unresolved since ${formatTime(since)}.` : ''
+function describeCause({
+  alert: { because, impact, since, period },
+  isReminder = false,
+}: AlertNotification): string {
+  const age = isReminder || isLate(since) ? `Unresolved since ${formatTime(period?.from ?? since)}.` : ''
   return toLine(`${impact?.summary ?? toSentences(because)} ${age}`)
 }
 
 function describeEnd({ alert, isMissed = false }: AlertNotification): string {
   const endedAt = alert.endedAt ?? alert.since
-  const end = isMissed || isLate(endedAt) ? ` and ended at ${formatTime(endedAt)}` : ''
+  const end = isMissed || isLate(endedAt) ? ` and ended at ${formatTime(alert.period?.to ?? endedAt)}` : ''
   const missed = isMissed ? `This alert could not be sent earlier. ${toSentences(alert.because)}` : ''
   return toLine(`It lasted ${formatDuration(alert)}${end}. ${missed}`)
 }
@@ -211,8 +214,9 @@ function formatTime(at: string): string {
 }
 
 /** For example, `12 min`. */
-function formatDuration({ since, endedAt }: Alert): string {
-  const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
+function formatDuration({ since, endedAt, period }: Alert): string {
+  const ms = Date.parse(period?.to ?? endedAt ?? since) - Date.parse(period?.from ?? since)
+  const minutes = Math.max(1, Math.round(ms / 60_000))
   if (minutes < 120) return `${minutes} min`
   return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} d`
 }

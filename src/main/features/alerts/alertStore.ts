@@ -28,7 +28,16 @@ export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 /** The content of an alert before it is stored. */
 export type AlertDetails = Pick<
   Alert,
-  'ruleName' | 'severity' | 'text' | 'because' | 'evidence' | 'remedy' | 'link' | 'concerns' | 'impact'
+  | 'ruleName'
+  | 'severity'
+  | 'text'
+  | 'because'
+  | 'evidence'
+  | 'remedy'
+  | 'link'
+  | 'concerns'
+  | 'impact'
+  | 'period'
 >
 const alertDetails = alert.pick({
   ruleName: true,
@@ -40,6 +49,7 @@ const alertDetails = alert.pick({
   link: true,
   concerns: true,
   impact: true,
+  period: true,
   heldUntil: true,
   resolvedAt: true,
 })
@@ -90,7 +100,7 @@ export interface AlertStore {
   adopt(stored: StoredAlert): void
   updateDetails(id: number, details: AlertDetails): void
   /** @param shouldNotify true to send a "resolved" message to the channels that received the alert */
-  resolve(id: number, now: number, shouldNotify: boolean, holdMs?: number): void
+  resolve(id: number, now: number, shouldNotify: boolean, holdMs?: number, period?: Alert['period']): void
   /** Lets a held "resolved" message be sent. */
   release(id: number, now: number): void
   /** Cancels the held "resolved" message of `endedId`. Its channels count as notified of `openId` instead. */
@@ -307,7 +317,8 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
     updateDetails: (id, details) =>
       void write(
         `UPDATE alerts SET document = json_patch(?,
-         json_object('heldUntil', document ->> 'heldUntil', 'sentAs', document -> 'sentAs')) WHERE id = ?`,
+         json_object('heldUntil', document ->> 'heldUntil', 'sentAs', document -> 'sentAs',
+         'period', document -> 'period')) WHERE id = ?`,
         JSON.stringify(details),
         id,
       ),
@@ -322,12 +333,12 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       patch(openId, { heldUntil: toIso(heldUntil), sentAs })
       patch(endedId, { heldUntil: null })
     },
-    resolve: (id, now, shouldNotify, holdMs = 0) => {
+    resolve: (id, now, shouldNotify, holdMs = 0, period) => {
       const news = holdMs === 0 ? { resolvedAt: toIso(now) } : { heldUntil: toIso(now + holdMs) }
       write(
         'UPDATE alerts SET ended_at = ?, document = json_patch(document, ?) WHERE id = ?',
         toIso(now),
-        JSON.stringify({ heldUntil: null, ...(shouldNotify && news) }),
+        JSON.stringify({ heldUntil: null, period, ...(shouldNotify && news) }),
         id,
       )
       write('DELETE FROM alerts WHERE ended_at < ?', toIso(now - RETENTION_DAYS * DAY_MS))

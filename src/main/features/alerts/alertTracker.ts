@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isOpenAndUnmuted, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
 import type { FindingKind } from '../../../shared/state/findingKinds.ts'
+import { REPEAT_WINDOW_MS } from '../../core/state/health/downtime.ts'
 import type { AlertStore, StoredAlert } from './alertStore.ts'
 import type { ClusterAlerts } from './dueMessages.ts'
 import { FLAPPING_WINDOW_MS, getRelapseHoldMs, getResolutionHoldMs, isSameOutage } from './flapping.ts'
@@ -30,6 +31,10 @@ type Pending = Map<string, number>
 /** When each alert's problem went away, and whether its check has been ok since then. */
 type Cleared = Map<string, { readonly since: number; readonly wasOk: boolean }>
 
+/** The total time of a problem's recent outages that raised no alert, by key. */
+type Totals = Map<string, { readonly ms: number; readonly seenAt: number }>
+type Timers = Readonly<{ pending: Pending; cleared: Cleared; totals: Totals; startedAt: number }>
+
 interface Round extends Evaluation {
   readonly cluster: ClusterAlerts['cluster'] & { readonly demo: boolean }
   readonly rules: readonly AlertRule[]
@@ -41,10 +46,17 @@ interface Round extends Evaluation {
 
 export const isMuted = (alert: Alert): boolean => !isOpenAndUnmuted({ ...alert, endedAt: null }, Date.now())
 
+const startTimers = (startedAt: number): Timers => ({
+  pending: new Map(),
+  cleared: new Map(),
+  totals: new Map(),
+  startedAt,
+})
+
 export class AlertTracker {
   readonly #deps: TrackerDeps
   /** By cluster ID. */
-  readonly #timers = new Map<string, { readonly pending: Pending; readonly cleared: Cleared }>()
+  readonly #timers = new Map<string, Timers>()
 
   constructor(deps: TrackerDeps) {
     this.#deps = deps
@@ -73,11 +85,9 @@ export class AlertTracker {
       open: alertStore.listFiring(cluster.id),
       listRecent: this.#createHistoryLookup(cluster.id, now),
     }
-    const timers = this.#timers.get(cluster.id)
-    this.#timers.set(cluster.id, {
-      pending: this.#openDue(round, timers?.pending ?? new Map()),
-      cleared: this.#endCleared(round, timers?.cleared ?? new Map()),
-    })
+    const timers = this.#timers.get(cluster.id) ?? startTimers(now)
+    const pending = this.#openDue(round, timers)
+    this.#timers.set(cluster.id, { ...timers, pending, cleared: this.#endCleared(round, timers.cleared) })
     const open = alertStore.listFiring(cluster.id)
     const isOver = (key: string): boolean => !open.has(key) && ['ok', 'removed'].includes(observe(key))
     for (const { key, alert } of alertStore.listHeld(cluster.id, now))
@@ -96,7 +106,10 @@ export class AlertTracker {
     }
   }
 
-  #openDue({ cluster, failing, observe, rules, now, open, listRecent }: Round, before: Pending): Pending {
+  #openDue({ cluster, failing, observe, rules, now, open, listRecent }: Round, timers: Timers): Pending {
+    const { pending: before, totals, startedAt } = timers
+    for (const [key, { seenAt }] of totals)
+      if (open.has(key) || now - seenAt > REPEAT_WINDOW_MS) totals.delete(key)
     const { alertStore, readMutes } = this.#deps
     // A manager that reports a lost quorum has responded, so the network gaps before and after it are separate.
     const pending = new Map(
@@ -118,8 +131,16 @@ export class AlertTracker {
       const since = before.get(key) ?? now
       pending.set(key, since)
       const delayMs = Math.max(Math.min(rule.minutes * 60_000, maxDelayMs), minDelayMs)
+      const { ms = 0, seenAt = now } = totals.get(key) ?? {}
+      if (check.addsUp) totals.set(key, { ms: ms + now - Math.max(seenAt, since), seenAt: now })
+      else totals.delete(key)
+      const outageMs = Math.min(check.outageMs ?? totals.get(key)?.ms ?? 0, now - startedAt)
+      // That time counts only from the second check, because the first may have seen outdated tasks.
+      const waitedMs = now === since ? 0 : Math.max(now - since, outageMs)
+      const from = Math.min(since, check.beganAt ?? since)
+      const period = { from: new Date(from).toISOString(), isRepeated: outageMs > now - from }
       // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
-      return { ...check, isDue: cluster.demo || now - since >= delayMs }
+      return { ...check, details: { ...details, period }, isDue: cluster.demo || waitedMs >= delayMs }
     })
     const isNodeLost = waiting.some(
       ({ isDue, finding, details }) =>
@@ -139,7 +160,7 @@ export class AlertTracker {
     return pending
   }
 
-  #endCleared({ observe, rules, now, open, listRecent }: Round, before: Cleared): Cleared {
+  #endCleared({ observe, findEnd, rules, now, open, listRecent }: Round, before: Cleared): Cleared {
     const cleared: Cleared = new Map()
     for (const [key, { alert }] of open) {
       const observation = observe(key)
@@ -156,7 +177,9 @@ export class AlertTracker {
       // Each failed deploy or operation is a separate event, so it cannot flap.
       const isEvent = rule?.when.kind === 'failed' && rule.when.what !== 'automation'
       const holdMs = isEvent ? 0 : getResolutionHoldMs(alert, listRecent(key))
-      this.#deps.alertStore.resolve(alert.id, now, wasOk && !isMuted(alert), holdMs)
+      const to = new Date(Math.min(since, findEnd?.(key) ?? since)).toISOString()
+      const period = alert.period && { ...alert.period, to }
+      this.#deps.alertStore.resolve(alert.id, now, wasOk && !isMuted(alert), holdMs, period)
     }
     return cleared
   }

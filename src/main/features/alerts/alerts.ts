@@ -10,6 +10,7 @@ import {
   type QuietHours,
   NO_CLUSTER,
 } from '../../../shared/state/alert.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { findMissingCredentials } from '../../../shared/state/channelEndpoint.ts'
 import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
@@ -48,6 +49,8 @@ export interface AlertsDeps
   >
   /** Returns the results of the checks on Swarmdeck itself, such as whether its heartbeat is failing. */
   readonly self?: () => { readonly checks: SelfChecks; readonly isOffline: boolean }
+  /** Called at every check while a node is down, so that its cause is known in time for the alert. */
+  readonly onNodeDown?: (clusterId: string, node: SwarmNode) => void
   readonly log: Log
   readonly fetch?: typeof fetch
 }
@@ -102,6 +105,8 @@ export class Alerts {
       for (const cluster of clusters()) {
         if (cluster.isOffline === true) this.#tracker.resetDelays(cluster.id)
         else attempt(cluster.name, () => update(cluster, evaluateRules(rules, cluster, now)))
+        for (const node of cluster.connection.state === 'ok' ? cluster.state.nodes.values() : [])
+          if (node.state === 'down') this.#deps.onNodeDown?.(cluster.id, node)
       }
       attempt(SELF.name, () => {
         const { checks = {}, isOffline } = self?.() ?? {}
@@ -206,7 +211,7 @@ export class Alerts {
   }
 
   /** Raises an alert for each failing notification channel. These alerts are not sent to any channel. */
-  #addChannelChecks(clusterId: string, { failing, observe }: Evaluation): Evaluation {
+  #addChannelChecks(clusterId: string, { failing, observe, ...rest }: Evaluation): Evaluation {
     const ruleName = 'Alerts not delivered'
     const toCheck = (
       { id, name }: { id: string; name: string },
@@ -241,6 +246,7 @@ export class Alerts {
     const failed = this.#notifier.failures(clusterId).map(({ channel, error }) => toCheck(channel, error, 0))
     const checks = [...unusable, ...failed]
     return {
+      ...rest,
       failing: [...failing, ...checks],
       observe: (key) => (checks.some((each) => each.key === key) ? 'failing' : observe(key)),
     }

@@ -6,6 +6,7 @@ import { assertNever } from '../../../shared/errors.ts'
 import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { ClusterHealth } from '../../../shared/state/cluster.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { summarizeProblem } from '../../../shared/state/summarizeProblem.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -20,6 +21,7 @@ import type { AlertDetails } from './alertStore.ts'
 import { createEvaluation, type Evaluation, type FailingCheck, type Recovery } from './observation.ts'
 import type { ClusterObservation } from './observeCluster.ts'
 import { observeRecovery, observeResumed } from './observeRecovery.ts'
+import { findCrashLoopEnd, readOutageTimes } from './outageTimes.ts'
 import { UNREACHABLE_KEY } from './problemKey.ts'
 import { createUsageLookup, type UsageLookup } from './usageLookup.ts'
 import { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
@@ -33,6 +35,7 @@ export interface ClusterSnapshot {
   /** Null if no metrics are being collected. */
   readonly metrics: MetricsSnapshot | null
   readonly failures: () => readonly WorkCheck[]
+  readonly operations?: () => ReadonlyArray<Pick<Operation, 'state' | 'target'>>
 }
 
 const METRIC_LABELS = { cpu: 'CPU', memory: 'memory', disk: 'disk' } as const
@@ -64,12 +67,15 @@ export function evaluateRules(
     return (
       when.kind === 'figure'
         ? observeUsage(rule, when, snapshot, getUsage)
-        : observeFindings(rule, when, snapshot)
+        : observeFindings(rule, when, snapshot, now)
     ).filter(({ details }) => isInRuleScope(rule, details, state))
   })
-  return createEvaluation(rules, [...observeConnection(enabled, connection), ...failing], (rule, subject) =>
-    observeOther(rule, subject, snapshot, getUsage, now),
+  const evaluation = createEvaluation(
+    rules,
+    [...observeConnection(enabled, connection), ...failing],
+    (rule, subject) => observeOther(rule, subject, snapshot, getUsage, now),
   )
+  return { ...evaluation, findEnd: (key) => findCrashLoopEnd(key, state) }
 }
 
 /** Checks a subject for which the rule has found no failure. */
@@ -151,7 +157,8 @@ function getMaxDelayMs(rule: AlertRule, service: Service | undefined): number {
 const observeFindings = (
   rule: AlertRule,
   { findings: kinds }: Condition<'finding'>,
-  { name, health, state }: ClusterSnapshot,
+  { name, health, state, operations }: ClusterSnapshot,
+  now: number,
 ): FailingCheck[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
@@ -161,6 +168,7 @@ const observeFindings = (
       finding: kind,
       minDelayMs: MIN_DELAYS_MS[kind] ?? 0,
       maxDelayMs: getMaxDelayMs(rule, state.services.get(link?.id ?? '')),
+      ...readOutageTimes(kind, link?.id ?? '', state, now, operations?.()),
       isCausedByTasks: kind === 'siteDown' && cause === 'service',
       pinnedTo: isTaskProblem({ kind }) ? findOnlyNode(link?.id ?? '', state) : undefined,
       details: {

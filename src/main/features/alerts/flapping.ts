@@ -17,10 +17,11 @@ export function isSameOutage(key: string, otherKey: string, isCausedByTasks = fa
 }
 
 /** How long a problem must stay away before "Resolved" is sent. `recent` has its alerts of the last hours. */
-export function getResolutionHoldMs({ since }: Alert, recent: readonly Alert[]): number {
+export function getResolutionHoldMs({ since, period }: Alert, recent: readonly Alert[]): number {
   const ends = new Set(recent.flatMap(({ endedAt }) => (endedAt !== null && endedAt <= since ? endedAt : [])))
   if (ends.size > 1) return 3 * HOUR_MS
-  return [...ends].some((end) => Date.parse(since) - Date.parse(end) < HOUR_MS) ? 30 * MINUTE_MS : 0
+  const isRelapse = [...ends].some((end) => Date.parse(since) - Date.parse(end) < HOUR_MS)
+  return isRelapse || period?.isRepeated ? 30 * MINUTE_MS : 0
 }
 
 /** A problem that returns before its "Resolved" is sent again only if it lasts much longer than before. */

@@ -89,6 +89,7 @@ export function createAlertsFeature(
           health,
           metrics: metrics.latest(id),
           failures,
+          operations: () => operations().filter(({ connectionId }) => connectionId === id),
         },
       ]
     })
@@ -99,6 +100,7 @@ export function createAlertsFeature(
     secrets: store.secrets,
     fetch: deps.fetch ?? fetch,
     clusters: () => listSnapshots(clusters.all()),
+    onNodeDown: (id, node) => metrics.probeNode(id, node),
     self: () => ({ checks: selfChecks(), isOffline: deps.isOnline?.() === false }),
     log: deps.log,
   })

@@ -1,4 +1,5 @@
-// For random services, an outage reaches the channel within five minutes, and a routine change sends nothing.
+// For random services and nodes, an outage reaches the channel within five minutes, short outages do by the end of
+// the second, and a routine change sends nothing.
 // SWARMDECK_OUTAGE_SEEDS sets the number of services.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { seededRandom } from '../../../demo/random.ts'
@@ -11,11 +12,15 @@ import {
   startWithChannel,
 } from '../../../testing/alerts/alertsFixture.ts'
 import { ServiceModel, type Behavior, type ModelSpec } from '../../../testing/alerts/serviceModel.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
+import { sampleManager, sampleNode, sampleState } from '../../../testing/state/samples.ts'
 import { withServices, withTasks, type FeedSnapshot } from '../../core/state/feed/feedSnapshot.ts'
 
-const SEEDS = Number(process.env['SWARMDECK_OUTAGE_SEEDS'] ?? 50)
-const SEEDS_PER_CLUSTER = 50
+const SEEDS = Number(process.env['SWARMDECK_OUTAGE_SEEDS'] ?? 60)
+const SEEDS_PER_CLUSTER = 60
+const FIRST_SEEDS = Array.from(
+  { length: Math.ceil(SEEDS / SEEDS_PER_CLUSTER) },
+  (_, index) => index * SEEDS_PER_CLUSTER,
+)
 // Times are in seconds.
 const POLL_INTERVAL = 5
 const CHANGE_AT = 1200
@@ -31,6 +36,10 @@ interface Story {
   readonly isStoppedBefore?: boolean
   /** Counted from the change. Absent if the channel must get nothing. */
   readonly alertWithin?: number
+  /** The first of several short outages must send nothing. */
+  readonly alertAfter?: number
+  /** Docker does not show how long an earlier outage was, so a restart of Swarmdeck forgets it. */
+  readonly needsMemory?: boolean
 }
 
 const update = (model: ServiceModel) => model.update()
@@ -86,6 +95,11 @@ function createScenario(seed: number) {
     before: run,
   } as const
   const started = { spec: { isGlobal: false }, isStoppedBefore: true, change: start }
+  const restarting = { restart: 'any', delay: 5, maxAttempts: 0, historyLimit: pick(2, 5) } as const
+  // Three exits never fit into the ten minutes of a crash loop.
+  const slow = { pull: 1, start: random.between(45, 160), stop: 1 }
+  const cycle = random.between(310, 600)
+  const repeated = { spec: { ...restarting, startPeriod: pick(null, 300) }, before: slow, repeatEvery: cycle }
   const stories: Array<[string, Story]> = [
     ['a crash', { change: crash, after: broken, alertWithin: PROMISED }],
     ['an exit with 0', { change: quit, after: broken, alertWithin: PROMISED }],
@@ -100,6 +114,41 @@ function createScenario(seed: number) {
     ],
     ['a broken start', { ...started, after: broken, alertWithin: afterUpdate }],
     ['a failing cron job', { ...cron, after: { exitCode: 1 }, alertWithin: PROMISED }],
+    [
+      'repeated crashes',
+      { ...repeated, change: crash, needsMemory: true, alertAfter: cycle, alertWithin: cycle + 60 },
+    ],
+    [
+      'a health check that starts to fail',
+      {
+        spec: { ...restarting, startPeriod: pick(60, 240, 600) },
+        before: { start: 1 },
+        change: crash,
+        after: { start: Infinity, pull: 1 },
+        needsMemory: true,
+        // By default, Docker takes 90 seconds to stop the task.
+        alertWithin: PROMISED - 90,
+      },
+    ],
+    ['repeated updates', { ...repeated, spec: { ...repeated.spec, isStartFirst: false }, change: update }],
+    [
+      'repeated stops and starts',
+      {
+        ...repeated,
+        spec: { ...repeated.spec, isGlobal: false },
+        change: (model) => [0, model.spec.replicas].forEach((replicas) => model.scale(replicas)),
+      },
+    ],
+    ['crashes that are far apart', { ...repeated, change: crash, repeatEvery: 1100 }],
+    ['a first start with the image’s health check', { spec: { startPeriod: null }, before: { start: 420 } }],
+    [
+      'an update with many retries',
+      {
+        spec: { startPeriod: 0, retries: 15, isStartFirst: false },
+        before: { pull: 1, stop: 1, start: 420 },
+        change: update,
+      },
+    ],
     ['a slow first deploy', { before: { pull: 500 } }],
     ['an update', { change: update }],
     ['a start', started],
@@ -122,7 +171,10 @@ function createScenario(seed: number) {
   const [title, story] = stories[seed % stories.length] ?? expect.unreachable()
   const model = new ServiceModel(`seed${seed}`, { ...spec, ...story.spec }, { ...healthy, ...story.before })
   // A restart of Swarmdeck loses all that Docker does not show.
-  const forgetAt = model.spec.historyLimit === 5 ? CHANGE_AT + POLL_INTERVAL * random.between(1, 100) : null
+  const forgetAt =
+    model.spec.historyLimit === 5 && !story.needsMemory
+      ? CHANGE_AT + POLL_INTERVAL * random.between(1, 100)
+      : null
   return { title, story, model, forgetAt }
 }
 
@@ -137,51 +189,100 @@ function play({ story, model }: ReturnType<typeof createScenario>, now: number):
 beforeEach(openAlerts)
 afterEach(closeAlerts)
 
-test.each(
-  Array.from({ length: Math.ceil(SEEDS / SEEDS_PER_CLUSTER) }, (_, index) => index * SEEDS_PER_CLUSTER),
-)('reports each outage in time, and nothing else, from seed %i', { timeout: 180_000 }, async (firstSeed) => {
+test.each(FIRST_SEEDS)(
+  'reports each outage in time, and nothing else, from seed %i',
+  { timeout: 180_000 },
+  async (firstSeed) => {
+    const { channel, wait } = await startWithChannel()
+    const scenarios = Array.from({ length: SEEDS_PER_CLUSTER }, (_, index) =>
+      createScenario(firstSeed + index),
+    )
+    let snapshot: FeedSnapshot = {
+      state: sampleState({ nodes: nodes([]) }),
+      tasksOf: new Map(),
+      exitsOf: new Map(),
+    }
+    const sent = []
+    for (let now = 1; now <= END_AT; now++) {
+      for (const scenario of scenarios) play(scenario, now)
+      if (now % POLL_INTERVAL !== 0) continue
+      await wait(POLL_INTERVAL / 60)
+      for (const { state, alerts } of channel.messages.splice(0))
+        for (const { link, text, because } of alerts)
+          sent.push({ name: link?.name, after: now - CHANGE_AT, state, text, because })
+      const polled = scenarios.map(({ model }) => model.read())
+      const remembered = new Set(
+        scenarios.flatMap(({ model, forgetAt }) => (forgetAt === now ? [] : model.name)),
+      )
+      snapshot = withServices(snapshot, [], remembered, Date.now())
+      snapshot = withServices(
+        snapshot,
+        polled.map(({ service }) => service),
+        null,
+        Date.now(),
+      )
+      snapshot = withTasks(
+        snapshot,
+        new Map(polled.map(({ service, tasks }) => [service.id, tasks])),
+        Date.now(),
+      ).snapshot
+      setClusters(cluster('a', 'prod', {}, snapshot.state))
+    }
+    const byService = Map.groupBy(sent, ({ name }) => name)
+    const violations = scenarios.flatMap(
+      ({ title, story: { alertWithin, alertAfter = 0 }, model, forgetAt }) => {
+        const messages = byService.get(model.name) ?? []
+        const isCorrect =
+          alertWithin === undefined
+            ? messages.length === 0
+            : messages.some(({ after }) => after <= alertWithin) &&
+              messages.every(({ after, state }) => after > alertAfter && state === 'firing') &&
+              (alertAfter === 0 || messages.length === 1)
+        return isCorrect ? [] : `${title}: ${JSON.stringify({ model, forgetAt, messages })}`
+      },
+    )
+    expect(violations).toEqual([])
+  },
+)
+
+/** Each outage is too short for an alert of its own. */
+function createNodeScenario(seed: number) {
+  const random = seededRandom(seed)
+  const kind = (['flapping', 'flapping', 'drained', 'restarted', 'rare'] as const)[seed % 5]
+  const down = random.between(45, 55)
+  const cycle = down + (kind === 'rare' ? random.between(920, 1000) : random.between(20, 600))
+  return { id: `node${seed}`, kind, down, cycle }
+}
+
+// A lost node shortens the delays of services, so the nodes have a cluster of their own.
+test.each(FIRST_SEEDS)('reports a node’s second unplanned outage, from seed %i', async (firstSeed) => {
   const { channel, wait } = await startWithChannel()
-  const scenarios = Array.from({ length: SEEDS_PER_CLUSTER }, (_, index) => createScenario(firstSeed + index))
-  let snapshot: FeedSnapshot = {
-    state: sampleState({ nodes: nodes([]) }),
-    tasksOf: new Map(),
-    exitsOf: new Map(),
-  }
+  const scenarios = Array.from({ length: 20 }, (_, index) => createNodeScenario(firstSeed + index))
+  const operations = () =>
+    scenarios.map(({ id, kind }) => ({
+      state: kind === 'restarted' ? ('running' as const) : ('converged' as const),
+      target: { kind: 'node' as const, id, name: id },
+    }))
   const sent = []
-  for (let now = 1; now <= END_AT; now++) {
-    for (const scenario of scenarios) play(scenario, now)
-    if (now % POLL_INTERVAL !== 0) continue
+  for (let now = 0; now <= END_AT; now += POLL_INTERVAL) {
+    const workers = scenarios.map(({ id, kind, down, cycle }) =>
+      sampleNode({
+        id,
+        ...(now % cycle < down && { state: 'down', availability: kind === 'drained' ? 'drain' : 'active' }),
+      }),
+    )
+    setClusters({ ...cluster('a', 'prod', { nodes: [sampleManager('m1'), ...workers] }), operations })
     await wait(POLL_INTERVAL / 60)
     for (const { state, alerts } of channel.messages.splice(0))
-      for (const { link, text, because } of alerts)
-        sent.push({ name: link?.name, after: now - CHANGE_AT, state, text, because })
-    const polled = scenarios.map(({ model }) => model.read())
-    const remembered = new Set(
-      scenarios.flatMap(({ model, forgetAt }) => (forgetAt === now ? [] : model.name)),
-    )
-    snapshot = withServices(snapshot, [], remembered, Date.now())
-    snapshot = withServices(
-      snapshot,
-      polled.map(({ service }) => service),
-      null,
-      Date.now(),
-    )
-    snapshot = withTasks(
-      snapshot,
-      new Map(polled.map(({ service, tasks }) => [service.id, tasks])),
-      Date.now(),
-    ).snapshot
-    setClusters(cluster('a', 'prod', {}, snapshot.state))
+      for (const { link } of alerts) sent.push({ id: link?.id, now, state })
   }
-  const byService = Map.groupBy(sent, ({ name }) => name)
-  const violations = scenarios.flatMap(({ title, story: { alertWithin }, model, forgetAt }) => {
-    const messages = byService.get(model.name) ?? []
-    const isCorrect =
-      alertWithin === undefined
-        ? messages.length === 0
-        : messages.some(({ after }) => after <= alertWithin) &&
-          messages.every(({ after, state }) => after > 0 && state === 'firing')
-    return isCorrect ? [] : `${title}: ${JSON.stringify({ model, forgetAt, messages })}`
+  const byNode = Map.groupBy(sent, ({ id }) => id)
+  const violations = scenarios.filter(({ id, kind, down, cycle }) => {
+    const [first, ...others] = byNode.get(id) ?? []
+    if (kind !== 'flapping') return first !== undefined
+    // A message waits up to 30 seconds for others. An alert that stays open can get one reminder.
+    const isInTime = first !== undefined && first.now > cycle && first.now <= cycle + down + 30
+    return !isInTime || others.length > 1 || others.some(({ state }) => state !== 'firing')
   })
-  expect(violations).toEqual([])
+  expect(violations.map((each) => JSON.stringify([each, byNode.get(each.id)]))).toEqual([])
 })

@@ -22,6 +22,12 @@ export interface FailingCheck {
   readonly minDelayMs?: number
   /** Applies if the rule's delay is longer, because the problem will not go away. */
   readonly maxDelayMs?: number
+  /** When the problem began, if that was before it counted as failing. */
+  readonly beganAt?: number | undefined
+  /** The total of this unplanned outage and the recent ones, which counts toward the delay. */
+  readonly outageMs?: number
+  /** True if the tracker must keep that total, because Docker has no history of the subject. */
+  readonly addsUp?: boolean
   /** True for a site that is down because its service is. */
   readonly isCausedByTasks?: boolean
   /** For a service that lacks replicas, the ID of the only node that can run it. */
@@ -31,6 +37,8 @@ export interface FailingCheck {
 export interface Evaluation {
   readonly failing: readonly FailingCheck[]
   readonly observe: (key: string) => Observation
+  /** When a problem ended, if that was before its check stopped failing. */
+  readonly findEnd?: (key: string) => number | undefined
 }
 
 export const findRule = (rules: readonly AlertRule[], key: string): AlertRule | undefined =>

@@ -35,34 +35,44 @@ export const RENEWAL_OVERDUE_RATIO = 0.85
 
 export class HostMonitor {
   readonly #getHost: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  readonly #onDiagnosis: () => void
   readonly #lastChecks = new Map<string, HostCheck>()
   readonly #slots = new Semaphore(MAX_PARALLEL_CHECKS)
 
-  constructor(host: (nodeId: string, signal: AbortSignal) => Promise<Host>) {
+  constructor(host: (nodeId: string, signal: AbortSignal) => Promise<Host>, onDiagnosis = (): void => {}) {
     this.#getHost = host
+    this.#onDiagnosis = onDiagnosis
   }
 
   /** Returns the problems found by earlier checks. Checks that are due start in the background. */
   check(nodes: readonly Pick<SwarmNode, 'id' | 'hostname' | 'state'>[], now: number): MonitorResult[] {
     const currentIds = new Set(nodes.map(({ id }) => id))
     for (const id of this.#lastChecks.keys()) if (!currentIds.has(id)) this.#lastChecks.delete(id)
-    for (const { id, hostname, state } of nodes) {
-      const ready = state === 'ready'
-      const lastCheck = this.#lastChecks.get(id)
-      const readyIntervalMs = lastCheck?.ipvs === false ? NO_MESH_INTERVAL_MS : HOUR_MS
-      const isDue =
-        lastCheck === undefined ||
-        now - lastCheck.checkedAt >= (ready ? readyIntervalMs : LOST_NODE_INTERVAL_MS)
-      if (isDue || lastCheck.ready !== ready) void this.#checkHost(id, hostname, ready, now)
-    }
+    for (const node of nodes) this.startIfDue(node, now)
     const medianOffsetMs = median(
       [...this.#lastChecks.values()].flatMap(({ clockOffsetMs }) => clockOffsetMs ?? []),
     )
-    return [...this.#lastChecks].flatMap(([id, lastCheck]): MonitorResult[] => {
-      if (!lastCheck.ready) return lastCheck.lost === null ? [] : [{ kind: 'lost', id, ...lastCheck.lost }]
+    const problems = [...this.#lastChecks].flatMap(([id, lastCheck]): MonitorResult[] => {
       const mesh = lastCheck.ipvs === false ? [{ kind: 'noMesh', id } as const] : []
       return [...checkClock(id, lastCheck, medianOffsetMs), ...checkCertificate(id, lastCheck, now), ...mesh]
     })
+    return [...this.listLost(), ...problems]
+  }
+
+  startIfDue({ id, hostname, state }: Pick<SwarmNode, 'id' | 'hostname' | 'state'>, now: number): void {
+    const ready = state === 'ready'
+    const lastCheck = this.#lastChecks.get(id)
+    const readyIntervalMs = lastCheck?.ipvs === false ? NO_MESH_INTERVAL_MS : HOUR_MS
+    const isDue =
+      lastCheck === undefined ||
+      now - lastCheck.checkedAt >= (ready ? readyIntervalMs : LOST_NODE_INTERVAL_MS)
+    if (isDue || lastCheck.ready !== ready) void this.#checkHost(id, hostname, ready, now)
+  }
+
+  listLost(): MonitorResult[] {
+    return [...this.#lastChecks].flatMap(([id, { lost }]) =>
+      lost === null ? [] : { kind: 'lost', id, ...lost },
+    )
   }
 
   /** Without these, an alert could not tell a recovery from a check that has not run yet. */
@@ -99,6 +109,7 @@ export class HostMonitor {
         this.#lastChecks.set(id, { ...empty, lost: describeProbeError({ id, hostname }, error) })
     } finally {
       release()
+      if (!ready) this.#onDiagnosis()
     }
   }
 }

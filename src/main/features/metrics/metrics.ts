@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { MetricsHistory, MetricsRange, MetricsSubject } from '../../../shared/model/metrics.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Activity } from '../activity/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -77,6 +78,7 @@ export class Metrics {
   readonly #demoLoads = new Map<string, Promise<void>>()
   /** Callbacks that report an out-of-memory kill as a health problem of the cluster, by connection ID. */
   readonly #oomHandlers = new Map<string, (serviceId: string, at: number, memoryLimit?: number) => void>()
+  readonly #hostMonitors = new Map<string, HostMonitor>()
   readonly #fullestDisks = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
   #monitored: ReadonlySet<string> = new Set()
@@ -163,11 +165,18 @@ export class Metrics {
     for (const [id, collector] of this.#collectors) if (!connectionIds.has(id)) collector.record(false)
   }
 
+  /** Finds out why a node is down now, because its alert can be sent before the next reading. */
+  probeNode(connectionId: string, node: SwarmNode): void {
+    this.#getCollector(connectionId)
+    this.#hostMonitors.get(connectionId)?.startIfDue(node, Date.now())
+  }
+
   /** Call after a connection is removed. */
   forget(connectionId: string): void {
     this.#collectors.get(connectionId)?.close()
     this.#collectors.delete(connectionId)
     this.#oomHandlers.delete(connectionId)
+    this.#hostMonitors.delete(connectionId)
     this.#viewedAt.delete(connectionId)
     this.#fullestDisks.delete(connectionId)
     this.#demoLoads.delete(connectionId)
@@ -275,7 +284,11 @@ export class Metrics {
     if (existing) return existing
     const { waitForState, currentState, nodeConnections, history, followNode, setPressures } = this.#deps
     const pressures = new PressureMonitor()
-    const hosts = new HostMonitor((nodeId, signal) => nodeConnections.host(connectionId, nodeId, signal))
+    const hosts = new HostMonitor(
+      (nodeId, signal) => nodeConnections.host(connectionId, nodeId, signal),
+      () => publishPressures(),
+    )
+    this.#hostMonitors.set(connectionId, hosts)
     const disks = new DiskAnalyzer({
       read: async (nodeId, signal) => {
         const host = await nodeConnections.host(connectionId, nodeId, signal)
@@ -300,17 +313,17 @@ export class Metrics {
     })
     let latest: { readonly metrics: MetricsSnapshot; readonly state: ClusterState } | null = null
     const publishPressures = (): void => {
-      // OOM kills are reported even if metrics are not being collected.
+      // OOM kills and down nodes are explained even if metrics are not being collected.
       if (latest === null)
-        return setPressures(
-          connectionId,
-          pressures.update({ at: new Date().toISOString(), nodes: [], tasks: [] }),
-        )
+        return setPressures(connectionId, [
+          ...pressures.update({ at: new Date().toISOString(), nodes: [], tasks: [] }),
+          ...hosts.listLost(),
+        ])
       const { metrics, state } = latest
       const at = Date.parse(metrics.at)
       setPressures(connectionId, [
         ...disks.explain(pressures.update(metrics), at),
-        ...hosts.check([...state.nodes.values()], at),
+        ...hosts.check([...(currentState(connectionId) ?? state).nodes.values()], at),
         ...hosts.listInspected(),
       ])
     }

@@ -12,7 +12,13 @@ import { hasTraefik } from '../../../testing/apps/traefikBinary.ts'
 import { addDefaultRule } from '../../../testing/backups/defaultRule.ts'
 import { ExistingSwarm, NODES } from '../../../testing/existingSwarm/existingSwarm.ts'
 import { connectOperator, type Operator } from '../../../testing/existingSwarm/operator.ts'
-import { FAULTS_FOLDER, STACK_NAMES, WEB_1, WEB_2 } from '../../../testing/existingSwarm/stacks.ts'
+import {
+  FAULTS_FOLDER,
+  SLOW_IMAGE,
+  STACK_NAMES,
+  WEB_1,
+  WEB_2,
+} from '../../../testing/existingSwarm/stacks.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { clientOf } from '../../../testing/storage/volumeMigrationFixture.ts'
 
@@ -245,6 +251,18 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
         for (let run = 0; run < 4; run++)
           await update('--force --replicas 1 office_invoices').then(() => delay(60_000))
       },
+      // The old task keeps running, so only the update is a problem.
+      office_portal: () => update('--image registry.lab:5000/missing:1 office_portal'),
+      // Each outage is too short for an alert of its own.
+      office_ledger: async () => {
+        const crash = async () =>
+          void (await swarm.shell(
+            'node1',
+            'docker kill -s USR1 $(docker ps -qf name=office_ledger -f health=healthy)',
+          ))
+        await addFault('ledger').then(crash)
+        await delay(90_000).then(() => eventually(crash))
+      },
       // The old task never stops, and keeps its port.
       media_stream: () => addFault('stream').then(() => update('--force media_stream')),
       // The new task never starts.
@@ -265,19 +283,27 @@ describe.skipIf(!canStartLab || !hasTraefik)('an existing swarm, on the lab', { 
     const subjects = [...services, 'node3', 'node4', 'vault_archive', 'vault_broker', 'vault_films']
     await quietly(
       async (signals) => {
+        // A first start is no outage, even if only the image declares how long it may take.
+        await swarm.docker(
+          `service create -d --no-resolve-image --name slow_start --constraint node.labels.main==true ${SLOW_IMAGE}`,
+        )
         // A lost node shortens the delays of service alerts, so these come first.
         await inParallel(...Object.values(outages), () => waitForMessages(signals, 'firing', services))
-        for (const sent of signals)
-          expect.soft(sent.map(formatSignal).join('\n')).toMatch(/office_editor.*still pulling/)
+        for (const sent of signals) {
+          const text = sent.map(formatSignal).join('\n')
+          expect.soft(text).toMatch(/office_editor.*still pulling/)
+          expect.soft(text).toMatch(/firing.*office_portal.*cannot be pulled/)
+        }
 
         // A drained manager is off.
         await lab.lab('kill', 'node3')
-        // vault_archive waits for a drained worker. The other services leave a broker's log and a mergerfs folder.
+        // vault_archive waits for a drained worker, whose Docker stops. The other services leave a broker's log and a mergerfs folder.
         await swarm.docker('node update --label-add disk=true node1')
         await swarm.docker('node update --availability drain node4')
         await eventually(async () => expect(await swarm.shell('node4', 'docker ps -q')).toBe(''))
-        await lab.lab('kill', 'node4')
+        await swarm.shell('node4', 'service docker stop')
         await waitForMessages(signals, 'firing', subjects)
+        expect.soft(signals[0]?.map(formatSignal).join('\n')).toMatch(/firing.*node4.*Docker is not running/)
         for (const { type, kind, severity } of signals.flat())
           if (type === 'firing' && kind === 'Node down') expect.soft(severity).toBe('critical')
 

@@ -200,6 +200,8 @@ export const service = z.object({
   nextRunAt: z.string().optional(),
   /** Since when no task has been running. Absent during the first deploy, and while no node accepts a task. */
   notRunningSince: z.string().optional(),
+  /** The total of the recent outages that crashes caused, and when the last one ended. Null while it lasts. */
+  crashDowntime: z.object({ pastMs: z.number(), endedAt: z.string().nullable() }).optional(),
   /**
    * The number of running replicas. A replica with several running tasks counts once, and tasks on nodes that
    * are down do not count.

@@ -1,30 +1,43 @@
 // A service that was running, and has had no running task for three minutes, is down. This rule limits the grace
-// periods of `replicas.ts`, which add up. Deploys do not use it.
+// periods of `replicas.ts`, which add up. A repeated outage gets only 30 seconds. Deploys do not use this module.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { DEFAULT_STOP_GRACE_MS, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { isExpectedExit } from '../../../../shared/services/taskExits.ts'
-import { getEarliestStart, hasExited, START_GRACE_MS, type Replica } from './replicas.ts'
+import { isExpectedExit, isUnexpectedExit } from '../../../../shared/services/taskExits.ts'
+import {
+  DEFAULT_HEALTH_CHECK_MS,
+  getEarliestStart,
+  hasExited,
+  START_GRACE_MS,
+  type Replica,
+} from './replicas.ts'
+import type { Exits } from './restarts.ts'
 
 export const MAX_DOWNTIME_MS = 3 * 60_000
+/** Unplanned outages add up if one starts within this time after the end of another. */
+export const REPEAT_WINDOW_MS = 15 * 60_000
 
 export interface Downtime {
   readonly since: string
   readonly isOverdue: boolean
+  /** Whether a crash took the last running task. */
+  readonly isCrash: boolean
   /** What the newest task is doing, such as `still pulling its image`. */
   readonly progress: string | null
+  /** Whether every replica waits for the health check of its first new task. */
+  readonly isFirstAttempt: boolean
 }
 
 /**
  * Returns null while the service is down for lack of a node, during its first deploy, and if a one-time task runs again.
+ * The third argument is the previous result, because Swarm prunes the tasks that show when and why the downtime began.
  * @param replicas the replicas that should be running, of a service without a running task
- * @param knownSince the previous result, because Swarm prunes the tasks that show when the downtime began
  */
 export function measureDowntime(
   service: Service,
   replicas: readonly Replica[],
-  knownSince: string | undefined,
-  { nodes, now }: { readonly nodes: ReadonlyMap<string, SwarmNode>; readonly now: number },
+  { notRunningSince: knownSince, crashDowntime }: Pick<Service, 'notRunningSince' | 'crashDowntime'>,
+  { nodes, exits, now }: { nodes: ReadonlyMap<string, SwarmNode>; exits: Exits; now: number },
 ): Downtime | null {
   if (replicas.every(({ state, newest }) => state === 'failing' && newest.phase === 'pending')) return null
   const starts = replicas.map((replica) => readStart(service, replica))
@@ -41,11 +54,27 @@ export function measureDowntime(
     return failures.length > 0 ? beganAt : Math.max(beganAt, Math.min(returnedAt, Date.parse(newest.since)))
   })
   const since = times.reduce((a, b) => Math.max(a, b))
+  const { lastRun } = starts.reduce((a, b) => (b.beganAt > a.beganAt ? b : a))
+  const isCrash = lastRun
+    ? isUnexpectedExit(service, lastRun) && !exits.byEngine.has(lastRun.id)
+    : crashDowntime?.endedAt === null
+  const limitMs = isCrash && crashDowntime?.pastMs ? START_GRACE_MS : MAX_DOWNTIME_MS
   return {
     since: new Date(since).toISOString(),
-    isOverdue: starts.every((start) => now - since >= MAX_DOWNTIME_MS + getExtraMs(service, start, since)),
+    isOverdue: starts.every((start) => now - since >= limitMs + getExtraMs(service, start, since)),
+    isCrash,
+    isFirstAttempt: starts.every(({ newest, failures }) => newest.state === 'starting' && !failures[0]),
     progress: starts.map(describeProgress).find((text) => text !== null) ?? null,
   }
+}
+
+/** Adds the last outage to the total once a task has started, and drops a total that is too old. */
+export function addUpCrashDowntime(previous: Service | undefined, tasks: readonly Task[], now: number) {
+  const { notRunningSince: from = '', crashDowntime: known } = previous ?? {}
+  if (known === undefined) return undefined
+  if (known.endedAt !== null) return now - Date.parse(known.endedAt) < REPEAT_WINDOW_MS ? known : undefined
+  const [endedAt] = tasks.flatMap(({ startedAt: at }) => (at !== null && at > from ? at : [])).sort()
+  return endedAt ? { pastMs: known.pastMs + Date.parse(endedAt) - Date.parse(from), endedAt } : known
 }
 
 type Start = ReturnType<typeof readStart>
@@ -60,7 +89,10 @@ function readStart(service: Service, { tasks, newest }: Replica) {
   return { newest, lastRun, beganAt, failures: attempts.filter(hasExited) }
 }
 
-/** A failed task keeps the message of its last successful step. One that was shut down leaves only its age. */
+/**
+ * Docker does not record whether a task was ever running. A failed task was if its message is still `started`. A task
+ * that was shut down is assumed to have run if it had a container and existed for over three minutes.
+ */
 const hasRun = ({ state, message, startedAt, containerId, createdAt, since }: Task): boolean =>
   startedAt !== null ||
   state === 'running' ||
@@ -78,7 +110,9 @@ function getExtraMs(service: Service, { newest, lastRun, failures }: Start, sinc
       : lastRun.state !== 'failed' && lastRun.state !== 'complete'
   if (!isPlanned || failures.length > 0) return 0
   const { stopGraceMs = DEFAULT_STOP_GRACE_MS, startPeriodMs = 0 } = service
-  return (lastRun?.phase === 'stopping' ? stopGraceMs : 0) + (newest.state === 'starting' ? startPeriodMs : 0)
+  // A long interval or many retries give a task time to start, just as a start period does.
+  const startMs = Math.max(startPeriodMs, service.healthCheckMs - DEFAULT_HEALTH_CHECK_MS)
+  return (lastRun?.phase === 'stopping' ? stopGraceMs : 0) + (newest.state === 'starting' ? startMs : 0)
 }
 
 function describeProgress({ newest, failures }: Start): string | null {

@@ -8,7 +8,7 @@ import { hasHealthCheck, isServer, isTimer } from '../../../../shared/services/t
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
 import { continueHistory, findLeftData } from './dataHistory.ts'
-import { measureDowntime } from './downtime.ts'
+import { addUpCrashDowntime, measureDowntime } from './downtime.ts'
 import { explainServiceState, findUnresolvedFailures, withProgress } from './explainServiceState.ts'
 import { getEffectiveUpdateState } from './pausedUpdate.ts'
 import { getNextRunTime, hasExited, isIdle, readReplicas, START_GRACE_MS, type Replica } from './replicas.ts'
@@ -38,7 +38,8 @@ export function evaluateService(
   context: EvaluationContext,
 ): Service {
   // Drop the fields that may be left from an earlier evaluation.
-  const { nextRunAt: _, notRunningSince: __, ...service } = withFileSystems(reported, tasks, context)
+  const { nextRunAt: _, notRunningSince: __, crashDowntime: ___, ...fresh } = reported
+  const service = withFileSystems(fresh, tasks, context)
   const onOldCopies = findTasksOnOldCopies(service, tasks, context)
   const withoutData = onOldCopies.length > 0 ? onOldCopies : findLeftData(service, tasks, context)
   if (isStopped(service)) return { ...service, running: 0, desired: 0, health: 'stopped', withoutData }
@@ -55,12 +56,13 @@ export function evaluateService(
   const slots = getCurrentExits(exits, service)
   const { restarts, atLeast } = countRestarts(slots)
   const abandoned = findAbandonedTasks(counted, tasks).length
+  const past = addUpCrashDowntime(previous, tasks, now)
   const downtime =
     counted.running === 0 && counted.desired > 0 && !runsToCompletion(service) && !isTimer(service)
       ? measureDowntime(
           service,
           wanted.filter((each) => !isIdle(each)),
-          previous?.notRunningSince,
+          { notRunningSince: previous?.notRunningSince, crashDowntime: past },
           context,
         )
       : null
@@ -70,6 +72,8 @@ export function evaluateService(
     ...counted,
     overdue: Math.max(counted.overdue, Math.min(lost, counted.desired - counted.running)),
     ...(downtime !== null && { notRunningSince: downtime.since }),
+    ...(past?.endedAt && { crashDowntime: past }),
+    ...(downtime?.isCrash && { crashDowntime: { pastMs: past?.pastMs ?? 0, endedAt: null } }),
     ...(noNode !== null && isStrandedServer(service, tasks, context) && { desired: 1, overdue: 1 }),
     restarts,
     restartsAtLeast: atLeast,

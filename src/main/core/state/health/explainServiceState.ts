@@ -12,12 +12,12 @@ import {
   isUnexpectedExit,
   type ExitRules,
 } from '../../../../shared/services/taskExits.ts'
+import { formatListener, readRelayedPorts } from '../../../../shared/network/portRelay.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import type { Downtime } from './downtime.ts'
 import {
   formatExitCode,
   describeTaskFailure,
-  isNodeFault,
   isUnhealthy,
   lacksAddress,
   mayLackCredentials,
@@ -49,14 +49,14 @@ export function explainServiceState(
     case 'paused':
       return describePause(
         service,
-        cause ?? describeEarlyExit(service, tasks) ?? describeBlamedNode(service, tasks, nodes),
+        cause ?? describeEarlyExit(service, tasks) ?? describeBlamedTask(service, tasks, nodes),
       )
     case 'updating':
     case 'rollingBack':
       if (cause === null) return describeAllocationWait(tasks, now)
       return cause.lacks === 'node' && isUpdateStuck(tasks, now) ? { ...cause, isUpdateStuck: true } : cause
     case 'crashLooping':
-      return describeCrashLoop(service, tasks, now)
+      return describeCrashLoop(service, tasks, nodes, now)
     case 'starting':
     case 'degraded':
       return (
@@ -73,11 +73,15 @@ export function explainServiceState(
   }
 }
 
+const SLOW_START_REMEDY =
+  'Check its log. If it needs this long to start, set start_period in the service’s health check, even if the image has one.'
+
 /** Adds the current state of a service that has been down for too long. */
 export function withProgress(reason: Reason | null, downtime: Downtime | null): Reason | null {
   if (!downtime?.isOverdue || downtime.progress === null) return reason
   const plain = `${reason === null ? 'The service' : `${reason.plain}; the service`} is ${downtime.progress}`
-  return { engine: null, ...reason, plain }
+  const remedy = reason?.remedy ?? (downtime.isFirstAttempt ? SLOW_START_REMEDY : undefined)
+  return { engine: null, ...reason, plain, ...(remedy && { remedy }) }
 }
 
 const STUCK_AFTER_MS = 10_000
@@ -95,13 +99,17 @@ const describeEarlyExit = (service: Service, tasks: readonly Task[]): Reason | n
     ? { plain: EARLY_EXIT.cause, engine: null, remedy: EARLY_EXIT.remedy }
     : null
 
-/** The replica may have recovered on another node, but the first node still cannot start its tasks. */
-function describeBlamedNode(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
-  const task = findBlamedTask(service.update.message, tasks)
-  const outcome = parseMountFailure(task?.error ?? '')?.outcome
-  return task && (outcome === 'denied' || outcome === 'no-such-export' || isNodeFault(task.error))
-    ? describeFailure(task, service, tasks, nodes)
-    : null
+/**
+ * Explains a pause although the replica is running, either on another node or with its old task after a start-first
+ * update. Swarm's retries soon push the blamed task out of the history, so another failure of the update can replace it.
+ */
+function describeBlamedTask(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
+  const { message, startedAt } = service.update
+  const failed = tasks.filter((task) => isUnexpectedExit(service, task))
+  const task =
+    findBlamedTask(message, failed) ??
+    failed.find(({ createdAt }) => Date.parse(createdAt) >= Date.parse(startedAt ?? ''))
+  return task === undefined ? null : describeFailure(task, service, tasks, nodes)
 }
 
 function withRestartDelay(cause: Reason | null, service: Service, tasks: readonly Task[]): Reason | null {
@@ -126,7 +134,12 @@ function describePause(service: Service, cause: Reason | null): Reason {
 }
 
 /** Returns text such as `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
-function describeCrashLoop(service: Service, tasks: readonly Task[], now: number): Reason | null {
+function describeCrashLoop(
+  service: Service,
+  tasks: readonly Task[],
+  nodes: Nodes,
+  now: number,
+): Reason | null {
   if (service.crashLoop === null) return null
   const { restarts, atLeast, since } = service.crashLoop
   const frequency = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${formatDuration(now - Date.parse(since))}`
@@ -145,11 +158,23 @@ function describeCrashLoop(service: Service, tasks: readonly Task[], now: number
     }
   }
   const exitLabel = isUnhealthy(last) ? 'its health check fails' : formatExitCode(last)
+  const relay = describeRelayExit(last, service, nodes)
   return {
-    plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
+    plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}${relay ? `. ${relay.plain}` : ''}`,
     ...describeEvidence(last),
     ...findStaleVolume(last),
-    remedy: remedyFor(last, service),
+    remedy: relay?.remedy ?? remedyFor(last, service),
+  }
+}
+
+/** The relay's configuration is generated, so nginx exits with 1 only if it cannot listen. */
+function describeRelayExit({ exitCode, nodeId }: Task, { labels }: Service, nodes: Nodes) {
+  const listeners = readRelayedPorts(labels).map(formatListener).join(' or ')
+  if (exitCode !== 1 || listeners === '') return null
+  const node = nodes.get(nodeId ?? '')?.hostname ?? 'its node'
+  return {
+    plain: `The port relay cannot listen on ${listeners} on ${node}`,
+    remedy: `Stop the program that uses the port on ${node} (“sudo ss -ltnp” lists it), and check that the node has that address.`,
   }
 }
 
@@ -182,6 +207,7 @@ function describeFailure(task: Task, service: Service, tasks: readonly Task[], n
     ...describeEvidence(task),
     remedy: missingPathRemedy(task, previousNode?.hostname) ?? remedyFor(task, service),
     ...findStaleVolume(task),
+    ...describeRelayExit(task, service, nodes),
     ...(lacksAddress(task) && { lacks: 'address' }),
     ...(mayLackCredentials(task) && { lacks: 'credentials' }),
   }

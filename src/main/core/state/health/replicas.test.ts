@@ -13,6 +13,7 @@ const time = (second: number): string => new Date(start + second * 1000).toISOSt
 const nodes = new Map(['node1', 'node2'].map((id) => [id, sampleNode({ id, updatedAt: time(-DAY) })]))
 nodes.set('drained', sampleNode({ id: 'drained', availability: 'drain', updatedAt: time(-DAY) }))
 nodes.set('off', sampleNode({ id: 'off', state: 'down', updatedAt: time(-DAY) }))
+nodes.set('restarted', sampleNode({ id: 'restarted', updatedAt: time(0) }))
 nodes.set('activated', sampleNode({ id: 'activated', updatedAt: time(59) }))
 
 /** Times are in seconds. */
@@ -109,6 +110,21 @@ describe('three minutes without a running task', () => {
     expect(evaluate(slow, tasks, 185).reason?.plain).toContain(progress)
   })
 
+  it('suggest a start period if the first attempt is still starting', () => {
+    const getRemedy = (...tasks: Task[]) => evaluate({}, [...tasks, stopped], 185).reason?.remedy
+    expect(getRemedy(task('starting', 0))).toContain('start_period')
+    expect(getRemedy(task('preparing', 0))).toBeUndefined()
+  })
+
+  it('become 30 seconds after an earlier crash, unless a change or a restart of Docker is the cause', () => {
+    const before = sampleService({ crashDowntime: { pastMs: 5_000, endedAt: time(-60) } })
+    const rateAfter = (last: Task) =>
+      [25, 35].map((at) => rate(slow, [task('starting', 0), last], at, before))
+    expect(rateAfter(crashed)).toEqual([null, 'critical'])
+    expect(rateAfter(stopped)).toEqual([null, null])
+    expect(rateAfter({ ...crashed, nodeId: 'restarted', exitCode: 255 })).toEqual([null, null])
+  })
+
   it('count from the return of the service’s node', () => {
     const lost = evaluate({}, [task('new', 0), stopped], 1)
     const waiting = evaluate({}, [task('pending', 0, 0, { error: 'no suitable node' }), stopped], 55, lost)
@@ -121,6 +137,11 @@ describe('three minutes without a running task', () => {
     const tasks = [task('starting', 900), task('shutdown', 0, 900, { containerId: 'c2' }), crashed]
     expect(rate({}, tasks, 905, before)).toBeNull()
   })
+})
+
+it('a first start may take as long as Docker allows, unless it hangs', () => {
+  const first = { createdAt: time(0) }
+  expect([1700, 1900].map((at) => rate(first, [task('starting', 0)], at))).toEqual([null, 'critical'])
 })
 
 it('a replica that never becomes healthy gets no new grace period with each attempt', () => {
@@ -286,6 +307,30 @@ it('a paused update names the faulty node after the replica has recovered on ano
     plain: expect.stringContaining('node1'),
     taskError: error,
   })
+})
+
+it.each(['t0', 'pruned'])(
+  'a paused start-first update names its cause if Docker blames the task %s',
+  (id) => {
+    const paused = { update: { ...update('paused').update, message: `early termination of task ${id}` } }
+    const old = [task('running', -60), task('failed', -DAY, -60, { exitCode: 1 })]
+    const rejected = task('rejected', 0, 1, { error: 'bind source path does not exist: /srv/web' })
+    expect(evaluate(paused, [...old, rejected], 60).reason).toMatchObject({
+      plain: 'The update is paused: a bind mount failed: /srv/web does not exist on node1',
+      remedy: expect.any(String),
+    })
+    expect(evaluate(paused, old, 60).reason?.plain).toBe('The update is paused')
+  },
+)
+
+it.each([1, 4])('a relay that has exited %i times names its port and node', (count) => {
+  const relay = { labels: { 'swarmdeck.relay.ports': '127.0.0.1:8000:web:80' } }
+  const explain = (fields: Partial<Service>, exitCode: number) => {
+    const exits = [0, 10, 20, 30].slice(0, count).map((at) => task('failed', at, at + 3, { exitCode }))
+    return JSON.stringify(evaluate(fields, [held(33), ...exits], 35).reason)
+  }
+  expect(explain(relay, 1)).toMatch(/cannot listen on 127.0.0.1:8000 on node1.*Stop the program/)
+  expect(explain(relay, 137) + explain({}, 1)).not.toContain('listen')
 })
 
 it('a cron job has not failed if a later run succeeded, even if its update is paused', () => {

@@ -32,7 +32,9 @@ export const START_GRACE_MS = 30_000
 /** Grace period for a "no suitable node" error, which may be temporary while other tasks are moving. */
 const PLACEMENT_GRACE_MS = 5_000
 /** The spec does not show an image's own health check, so assume Docker's defaults. */
-const IMAGE_HEALTH_CHECK_MS = 2 * 60_000
+export const DEFAULT_HEALTH_CHECK_MS = 2 * 60_000
+/** Docker stops a task that does not become healthy in time, so this limit is only for a start that hangs. */
+const FIRST_START_MS = 30 * 60_000
 /** After this long, Swarm starts the new task although the old one is still stopping. */
 const OLD_TASK_TIMEOUT_MS = 60_000
 /** A server that takes longer than this to stop is down for its clients, whatever its stop grace period. */
@@ -94,8 +96,9 @@ function isOverdue(service: ReplicaRules, newest: Task, tasks: readonly Task[], 
     return waitedMs > START_GRACE_MS + service.healthCheckMs
   // The first attempt has a grace period for each state, so that a slow pull does not use up the time to start.
   const inStateMs = Math.min(waitedMs, now - Date.parse(newest.since))
-  const healthCheckMs = newest.state === 'starting' ? service.healthCheckMs || IMAGE_HEALTH_CHECK_MS : 0
-  return inStateMs > START_GRACE_MS + healthCheckMs
+  if (newest.state !== 'starting') return inStateMs > START_GRACE_MS
+  const healthCheckMs = service.healthCheckMs || DEFAULT_HEALTH_CHECK_MS
+  return inStateMs > Math.max(START_GRACE_MS + healthCheckMs, tasks.length === 1 ? FIRST_START_MS : 0)
 }
 
 /** A task waits for its predecessor to stop, or for the restart delay. */
