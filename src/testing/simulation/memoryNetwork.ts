@@ -34,7 +34,9 @@ class MemorySocket extends Duplex {
     }
   }
 
-  setNoDelay(): void {}
+  setNoDelay(): this {
+    return this
+  }
   setKeepAlive(): void {}
   setTimeout(): void {}
   ref(): void {}

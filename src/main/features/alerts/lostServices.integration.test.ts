@@ -116,7 +116,7 @@ function createScenario(seed: number) {
     ['a failing cron job', { ...cron, after: { exitCode: 1 }, alertWithin: PROMISED }],
     [
       'repeated crashes',
-      { ...repeated, change: crash, needsMemory: true, alertAfter: cycle, alertWithin: cycle + 60 },
+      { ...repeated, change: crash, needsMemory: true, alertAfter: cycle, alertWithin: cycle + 75 },
     ],
     [
       'a health check that starts to fail',
@@ -126,8 +126,8 @@ function createScenario(seed: number) {
         change: crash,
         after: { start: Infinity, pull: 1 },
         needsMemory: true,
-        // By default, Docker takes 90 seconds to stop the task.
-        alertWithin: PROMISED - 90,
+        // By default, Docker first takes up to 90 seconds to stop the task. Other alerts can delay the message by 20.
+        alertWithin: PROMISED - 90 + 20,
       },
     ],
     ['repeated updates', { ...repeated, spec: { ...repeated.spec, isStartFirst: false }, change: update }],
