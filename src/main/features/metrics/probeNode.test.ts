@@ -19,9 +19,7 @@ test('a node’s alert has its diagnosis, without waiting for a reading of the m
   const probed: string[] = []
   const metrics = new Metrics(
     stub<MetricsDeps>({
-      waitForState: () => expect.unreachable(),
       currentState: () => null,
-      followNode: () => expect.unreachable(),
       history: stub({}),
       nodeConnections: {
         host: async (_, nodeId) => {
@@ -31,7 +29,7 @@ test('a node’s alert has its diagnosis, without waiting for a reading of the m
       },
       setPressures: (_, pressures) =>
         setClusters(cluster('a', 'prod', { nodes: nodes(['w1']) }, { pressures })),
-    }),
+    } satisfies Partial<MetricsDeps>),
   )
   const { wait, channel } = await startWithChannel({ onNodeDown: (id, node) => metrics.probeNode(id, node) })
   setNodesDown('w1')
