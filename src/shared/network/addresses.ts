@@ -3,6 +3,9 @@ import ipaddr from 'ipaddr.js'
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6
 
+/** Swarm takes the subnets of overlay networks from this range, unless it was created with others. */
+export const DEFAULT_POOL = '10.0.0.0/8'
+
 export interface Subnet {
   readonly version: 4 | 6
   readonly address: Address

@@ -4,7 +4,10 @@ import { getPath, textOf, type Json } from '../util/json.ts'
 
 /** `outer` on the service that listens on the node, and `inner` on the service in the stack's networks. */
 export const RELAY_LABEL = 'swarmdeck.relay'
-/** On the outer service. For example, `127.0.0.1:8000:web:80,[::1]:8000:web:80`. */
+/**
+ * Lists the relayed ports as `ADDRESS:PORT:SERVICE:TARGET`, such as `127.0.0.1:8000:web:80,[::1]:8000:web:80`. Only
+ * the service that listens on the node has this label.
+ */
 export const RELAY_PORTS_LABEL = 'swarmdeck.relay.ports'
 /** The container ports, such as `80/tcp,53/udp`, that a conversion may publish differently or not at all. */
 export const CHANGED_PORTS_LABEL = 'swarmdeck.ports.changed'

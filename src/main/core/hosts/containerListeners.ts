@@ -12,6 +12,8 @@ export interface Listener {
    * or to an IPv6 address.
    */
   readonly address?: string
+  /** Set if `address` is not the only one, as with a server that binds each interface separately. */
+  readonly hasSeveralAddresses?: true
 }
 
 /** The kernel prints addresses in little-endian order. */
@@ -24,19 +26,29 @@ const hexToIpv4 = (hex: string): string =>
 /** @param table the contents of /proc/net/tcp and /proc/net/tcp6 */
 export function parseListeners(table: string): Listener[] {
   const found = new Map<number, Listener>()
+  const addresses = new Map<number, Set<string>>()
   for (const line of table.split('\n')) {
-    const [, address = '', hex = ''] = /^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /.exec(line) ?? []
+    // The optional prefix marks an IPv4 address on an IPv6 socket, which Java uses.
+    const [, address = '', hex = ''] =
+      /^\s*\d+: (?:0{16}FFFF0000)?([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /.exec(line) ?? []
     // Skip Docker's embedded DNS server.
     if (address === '' || address === '0B00007F') continue
     const port = Number.parseInt(hex, 16)
     const isLocal = address.endsWith('7F') || address === `${'0'.repeat(24)}01000000`
+    addresses.set(port, (addresses.get(port) ?? new Set<string>()).add(address))
     const before = found.get(port)
     const isOnAllInterfaces = /^0+$/.test(address)
     const binding = isLocal || isOnAllInterfaces || address.length > 8 ? {} : { address: hexToIpv4(address) }
     if (before === undefined || before.isLocal || isOnAllInterfaces)
       found.set(port, { port, isLocal, ...binding })
   }
-  return [...found.values()].sort((a, b) => a.port - b.port)
+  return [...found.values()]
+    .map((each) =>
+      each.address && addresses.get(each.port)?.size !== 1
+        ? { ...each, hasSeveralAddresses: true as const }
+        : each,
+    )
+    .sort((a, b) => a.port - b.port)
 }
 
 const inspectResponse = z.looseObject({

@@ -1,5 +1,4 @@
-// Builds the commands that open a Swarm port, for each supported firewall tool. The rules allow only traffic
-// to or from the other nodes.
+// Builds the commands that open a port to a peer, for each supported firewall tool.
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
 import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'
@@ -10,6 +9,9 @@ import { FIREWALLD_TAG, getRichRuleCommand, RULE_TAG } from './taggedRules.ts'
 export interface PortOpening extends PeerTraffic {
   readonly place: RuleLocation
   readonly direction: 'in' | 'out'
+  /** Limits an inbound rule to one of the node's addresses. */
+  readonly destination?: string
+  readonly comment?: string
 }
 
 export interface FirewallCommands {
@@ -53,7 +55,7 @@ export function getUfwCommand(peers: readonly string[], dataPathPort: number): s
 }
 
 function buildCommands(
-  { place, direction, peer, proto }: PortOpening,
+  { place, direction, peer, proto, destination, comment = RULE_TAG }: PortOpening,
   ports: string,
 ): readonly [command: string, ...undo: string[]] {
   if ('chain' in place && place.chain === restrictionChain)
@@ -66,29 +68,32 @@ function buildCommands(
   const isEsp = proto === 'esp'
   switch (place.tool) {
     case 'ufw': {
-      const route = isInbound ? `proto ${proto} from ${peer} to any` : `out proto ${proto} to ${peer}`
-      const rule = `allow ${route}${isEsp ? '' : ` port ${ports}`} comment ${RULE_TAG}`
+      const route = isInbound
+        ? `proto ${proto} from ${peer} to ${destination ?? 'any'}`
+        : `out proto ${proto} to ${peer}`
+      const rule = `allow ${route}${isEsp ? '' : ` port ${ports}`} comment ${comment}`
       // If the user has the same rule, `prepend` skips it. A plain `ufw allow` would tag the user's rule.
       return [`ufw prepend ${rule}`, `ufw delete ${rule}`]
     }
     case 'firewalld': {
       const match = isEsp ? 'protocol value="esp"' : `port port="${ports}" protocol="${proto}"`
-      const rule = `rule${place.hasPriorities ? ` ${FIREWALLD_TAG}` : ''} family="${isIpv6 ? 'ipv6' : 'ipv4'}" source address="${peer}" ${match} accept`
+      const rule = `rule${place.hasPriorities ? ` ${FIREWALLD_TAG}` : ''} family="${isIpv6 ? 'ipv6' : 'ipv4'}" source address="${peer}"${destination ? ` destination address="${destination}"` : ''} ${match} accept`
       return [getRichRuleCommand('add', place.zone, rule), getRichRuleCommand('remove', place.zone, rule)]
     }
     case 'nft': {
       const chain = `${place.family} ${place.table} ${place.chain}`
-      const address = `${isIpv6 ? 'ip6' : 'ip'} ${isInbound ? 'saddr' : 'daddr'} ${peer}`
+      const ip = isIpv6 ? 'ip6' : 'ip'
+      const address = `${ip} ${isInbound ? 'saddr' : 'daddr'} ${peer}${destination ? ` ${ip} daddr ${destination}` : ''}`
       const match = isEsp ? 'meta l4proto esp' : `${proto} dport ${ports}`
       return [
-        `nft insert rule ${chain} ${address} ${match} accept comment "${RULE_TAG}"`,
+        `nft insert rule ${chain} ${address} ${match} accept comment "${comment}"`,
         `nft -a list chain ${chain}`,
         `nft delete rule ${chain} handle N`,
       ]
     }
     default: {
       const tool = place.table === 'filter' ? place.tool : `${place.tool} -t ${place.table}`
-      const rule = `-p ${proto}${isEsp ? '' : ` --dport ${ports}`} ${isInbound ? '-s' : '-d'} ${peer} -m comment --comment ${RULE_TAG} -j ACCEPT`
+      const rule = `-p ${proto}${isEsp ? '' : ` --dport ${ports}`} ${isInbound ? '-s' : '-d'} ${peer}${destination ? ` -d ${destination}` : ''} -m comment --comment ${comment} -j ACCEPT`
       return [`${tool} -I ${place.chain} 1 ${rule}`, `${tool} -D ${place.chain} ${rule}`]
     }
   }

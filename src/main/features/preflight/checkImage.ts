@@ -25,6 +25,18 @@ export const checkImage = forEachService(async (service, facts) => {
     : problem
 })
 
+/** Docker ignores the tag if the image has a digest. */
+export const checkStaleDigest = forEachService(async ({ name, before, after, isRollback }, facts) => {
+  const [current, next] = [parseImage(imageOf(before ?? {})), parseImage(imageOf(after))]
+  if (isRollback || next.digest === null || next.digest !== current.digest) return null
+  if (next.tag === null || current.tag === null || next.tag === current.tag) return null
+  const tag = withoutDigest(imageOf(after))
+  // Two tags can name the same image, as 1.24 and 1.24.3 do.
+  if (parseImage((await facts.lookUpImage(tag))?.image ?? '').digest === next.digest) return null
+  const message = `${name} will keep running ${current.tag}, because its digest has not changed.`
+  return warning('plan.staleDigest', name, message, `To run ${tag}, remove “@sha256:…” from the image.`)
+})
+
 /**
  * Docker stops the old task even if the new task cannot pull its image. An unchanged tag is affected too: a failed
  * lookup drops the digest, and a node that pulled by digest does not have the tag.

@@ -41,6 +41,24 @@ it('warns about ingress ports, but not host ports, if a node lacks ip_vs', async
   expect(await warningsFor(spec)).toEqual([])
 })
 
+it.each([
+  ['web:2@sha256:a', 'sha256:b', ['plan.staleDigest']],
+  ['web:1.0@sha256:a', 'sha256:a', []],
+  ['web:2@sha256:b', 'sha256:b', []],
+  ['web:1@sha256:a', 'sha256:b', []],
+  ['web@sha256:a', 'sha256:b', []],
+])('checks a change from web:1@sha256:a to %s, whose tag has %s', async (Image, digest, codes) => {
+  const [before, after] = [specOf({ Image: 'web:1@sha256:a' }), specOf({ Image })]
+  const { problems } = await checkProposal(
+    { services: [{ id: 'web', name: 'web', before, after, restarts: false, lookup: null }] },
+    {
+      state: sampleState({ nodes: [node] }),
+      lookUpImage: async (tag) => ({ image: `${tag}@${digest}`, platforms: null, warning: null }),
+    },
+  )
+  expect(problems.map(({ code }) => code)).toEqual(codes)
+})
+
 it('warns if a new network has too few addresses for the tasks, the virtual IP and the node', async () => {
   const newNetworks = [
     { id: 'back', name: 'back', driver: 'overlay', subnets: ['10.61.0.0/29'], ingress: false },

@@ -6,7 +6,8 @@ import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
 import { checkContainerFiles } from './checkContainerFiles.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
-import { checkImage } from './checkImage.ts'
+import { checkFirewall } from './checkFirewall.ts'
+import { checkImage, checkStaleDigest } from './checkImage.ts'
 import { checkOtherServers } from './checkOtherServers.ts'
 import { checkRolledBackPin } from './checkPin.ts'
 import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
@@ -40,11 +41,13 @@ export const CHECKS: readonly Check[] = [
   checkStaleMount,
   checkWindowsPaths,
   checkImage,
+  checkStaleDigest,
   checkRoutes,
   checkTraefikVersion,
   checkPortConflicts,
   checkRelayConflicts,
   checkRelayInVm,
+  checkFirewall,
   checkUnpinnedPorts,
   checkSshPorts,
   checkRoutingMesh,

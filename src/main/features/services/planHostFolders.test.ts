@@ -71,6 +71,14 @@ async function plan(scenario: Scenario) {
   })
 }
 
+it.each([
+  ['unmounted', ['web mounts /mnt/nas, but /mnt/nas is not mounted on node1.']],
+  ['mounted', []],
+] as const)('checks an existing mount point whose share is %s', async (share, messages) => {
+  const { findings } = await plan({ path: '/mnt/nas', node1: { share, folders: ['/mnt/nas'] } })
+  expect(findings.map(({ message }) => message)).toEqual(messages)
+})
+
 it('does not warn about an unreachable node if the path is known to exist', async () => {
   expect((await plan({ node1: null })).findings).toHaveLength(1)
   expect((await plan({ node1: null, existing: ['/srv/notes'] })).findings).toEqual([])

@@ -172,6 +172,19 @@ async function planMount(
 
   const [first] = missing
   if (first?.info === undefined) {
+    // The mount point exists without its share, so the task would start and write to the node's own disk.
+    const [unmounted] = existing.flatMap(
+      ({ node, info }) => findMissingMount({ path, hostname: node.hostname, info }) ?? [],
+    )
+    if (unmounted !== undefined)
+      return [
+        {
+          ...finding,
+          code: 'plan.hostPathUnmounted',
+          message: `${name} mounts ${path}, but ${unmounted.message}`,
+          hint: unmounted.hint,
+        },
+      ]
     if (unknown.length === 0 || isSystemPath(path) || (before && mountsPath(mountsOf(before), path)))
       return []
     return [

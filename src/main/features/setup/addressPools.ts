@@ -1,6 +1,6 @@
 // Finds an address pool for the swarm's networks that does not overlap the servers' own networks.
 import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
-import { overlap, parseSubnet } from '../../../shared/network/addresses.ts'
+import { DEFAULT_POOL, overlap, parseSubnet } from '../../../shared/network/addresses.ts'
 
 type UsedSubnets = NonNullable<MachineFacts['subnets']>
 
@@ -10,7 +10,6 @@ export interface PoolOptions {
   readonly subnetSize?: number
 }
 
-export const DEFAULT_POOL = '10.0.0.0/8'
 const ALTERNATIVE_POOLS = ['10.200.0.0/16', '10.96.0.0/16', '172.28.0.0/16', '192.168.0.0/16']
 /**
  * The alternative pools are /16 ranges, which fit only 16 subnets of size /20. They are not suggested for

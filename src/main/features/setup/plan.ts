@@ -9,7 +9,7 @@ import { memberNodeId } from './check/existingSwarm.ts'
 import { LEAVE_REMEDY_ID } from './probe/findings/swarmMembership.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
-import { DEFAULT_POOL } from './addressPools.ts'
+import { DEFAULT_POOL } from '../../../shared/network/addresses.ts'
 
 export interface PlannedStep extends SetupStep {
   readonly id: string

@@ -45,6 +45,7 @@ export { deployPlan } from './deploy/deployStack.ts'
 export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.ts'
 export type { DesiredService } from './plan/pendingPlans.ts'
 export type { PrepareReplacement }
+export { toAddressPool } from './plan/planNetworks.ts'
 export { findLocalMounts } from './storageNode/dataMounts.ts'
 export { removeStack } from './removal/removeStack.ts'
 export { readReferencedFiles } from './files/readReferencedFiles.ts'

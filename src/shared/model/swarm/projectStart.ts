@@ -19,7 +19,7 @@ export const projectStart = z.object({
         image: text.optional(),
         volumes: mounts,
         isStopped: z.boolean().optional(),
-        /** The image that the conversion deployed, if the service is a database. */
+        /** The image that the conversion deployed. Version 0.3 saved it only for databases, hence the name. */
         databaseImage: text.optional(),
       }),
     )

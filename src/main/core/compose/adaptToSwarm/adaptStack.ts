@@ -12,6 +12,7 @@ import { readDeployedProject } from './deployedProject.ts'
 import { serviceKeySupport, topLevelKeySupport } from './keySupport.ts'
 import { createRuleContext, type AdaptContext, type AdaptOptions, type RuleContext } from './ruleContext.ts'
 import { keepConversion } from './service/adoptedConversion.ts'
+import { keepAnonymousData } from './service/anonymousData.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
@@ -30,7 +31,7 @@ import { adaptUnrunnable } from './service/unrunnable.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
 import { unquoteValues } from './service/values.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
-import { adaptNetwork } from './topLevel/networks.ts'
+import { adaptNetwork, keepNetworksAttachable } from './topLevel/networks.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
 import { chooseFiles, chooseProfiles, proposeBuildSettings, writeRecord } from './topLevel/project.ts'
 import { adaptFileObject } from './topLevel/secretsAndConfigs.ts'
@@ -139,10 +140,11 @@ function translateServices(top: RuleContext): void {
   adaptStartOrder(services, omitted)
   for (const each of services) stack.listensOn[each.service ?? ''] = listContainerPorts(each)
   const possibleSetup = services.filter(mayBeSetupService)
-  apply(expandMounts, adaptVolumesFrom, recordBinds, keepRunningProject, adaptService)
+  apply(expandMounts, adaptVolumesFrom, recordBinds, keepRunningProject, adaptService, keepAnonymousData)
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
   apply(labelBuiltDatabase)
   adaptEndpoints(services)
+  keepNetworksAttachable(top, services)
   apply((service) => proposeRestartPolicy(service, possibleSetup.includes(service)))
 }
 

@@ -17,6 +17,7 @@ export interface DeployedProject {
   volume(key: string): YAMLMap | null
   /** The project's folder that the volume was made for. */
   folderOf(key: string): string | null
+  isAttachable(network: string): boolean
   /** The constraint that names the service's node. */
   pinOf(service: string): string | undefined
 }
@@ -47,6 +48,8 @@ export function readDeployedProject(source: StackSource): DeployedProject | null
     services,
     volume,
     folderOf: (key) => textIn(mapIn(volume(key), 'labels'), folderLabel),
+    isAttachable: (key) =>
+      roots.some((root) => textIn(mapIn(root, 'networks', key), 'attachable') === 'true'),
     pinOf: (service) => findPin(services.get(service) ?? []),
   }
 }

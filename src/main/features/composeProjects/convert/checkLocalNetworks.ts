@@ -8,12 +8,13 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodeContainers } from '../../storage/index.ts'
+import { findTrustVariables } from './checkTrustedProxies.ts'
 import { finding, refuseProject } from './finding.ts'
 import { readDetails, type InspectedProject } from './inspectProject.ts'
 
 export async function checkLocalNetworks(
   { name }: InspectedProject,
-  { engine, node, signal }: { engine: Engine; node: SwarmNode; signal: AbortSignal },
+  { engine, node, pool, signal }: { engine: Engine; node: SwarmNode; pool: string; signal: AbortSignal },
 ): Promise<PlanFinding[]> {
   const [containers, networks] = await Promise.all([
     listNodeContainers(engine, signal),
@@ -28,10 +29,15 @@ export async function checkLocalNetworks(
     const others = users.filter(({ project }) => project !== name).map((each) => each.name)
     if (others.length === users.length) continue
     const attachments = await Promise.all(
-      users.map(async (each) => ({
-        ...each,
-        ...(await readDetails(engine, each.id, signal)).networks[network],
-      })),
+      users.map(async (each) => {
+        const details = await readDetails(engine, each.id, signal)
+        const trust = findTrustVariables(details, { pool, fixedSubnets: [] })
+        return {
+          ...each,
+          ...details.networks[network],
+          trust: trust.map((variable) => `${variable} of ${each.name}`),
+        }
+      }),
     )
     // Only on a local network does IPAMConfig mean that the user chose the address.
     const fixed = attachments.find(({ IPAMConfig }) => IPAMConfig?.IPv4Address || IPAMConfig?.IPv6Address)
@@ -64,6 +70,7 @@ export async function checkLocalNetworks(
       return ['network', 'connect', ...flags, network, each.name]
     })
     const message = `A stack cannot join the bridge network ${network}${others.length > 0 ? `, which ${name} shares with ${formatList(others)}` : ''}.`
+    const trust = attachments.flatMap((each) => each.trust)
     const hint = [
       `Recreate ${network} as an overlay network, which restarts its containers.`,
       `On ${node.hostname}, run ${formatCommands([...forRunning('stop'), ...disconnect, ['network', 'rm', network]])}.`,
@@ -74,6 +81,9 @@ export async function checkLocalNetworks(
         : [
             `In the Compose file of ${owner}, declare the network as “{ external: true, name: ${network} }”.`,
           ]),
+      ...(trust.length > 0
+        ? [`A proxy will then connect from ${pool}, so add that range to ${formatList(trust, 20)}.`]
+        : []),
       `Then convert ${name} again.`,
     ]
     findings.push({ ...finding('error', 'plan.projectNetwork', message, hint.join(' ')), item: network })

@@ -2,6 +2,7 @@ import { pack } from 'tar-stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, it, onTestFinished } from 'vitest'
 import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { sampleNode } from '../../../../testing/state/samples.ts'
 import { stub } from '../../../../testing/stub.ts'
 import { compareWithStack } from './compareWithStack.ts'
@@ -29,12 +30,18 @@ const unchanged = {
   constraints: ['node.hostname==node1'],
   taggedImage: 'sha256:running',
   otherProjectNetwork: 'other',
+  /** The local addresses in /proc/net/tcp and tcp6. */
+  listeners: ['00000000:0050'],
+  publishes: false,
+  trusted: '',
+  fixedSubnets: new Array<string>(),
 }
 const anonymous = { Name: 'f'.repeat(64) }
 const projectLabel = (name: string) => ({ 'com.docker.compose.project': name })
 
 async function compare(changes: Partial<typeof unchanged>) {
   const given = { ...unchanged, ...changes }
+  const Env = ['MODE=live', ...(given.trusted === '' ? [] : [`TRUSTED_PROXIES=${given.trusted}`])]
   const listed = (name: string, network: string) => ({
     Id: name,
     Names: [`/${name}-web-1`],
@@ -48,16 +55,28 @@ async function compare(changes: Partial<typeof unchanged>) {
   })
   const inspected = (name: string) => ({
     Image: 'sha256:running',
-    Config: { Image: 'web', Env: ['MODE=live', 'PATH=/bin'], Entrypoint: ['init'], Cmd: ['serve'] },
+    State: { Pid: 7 },
+    Config: { Image: 'web', Env: [...Env, 'PATH=/bin'], Entrypoint: ['init'], Cmd: ['serve'] },
     HostConfig: {
       NetworkMode: 'front',
       IpcMode: 'private',
       Privileged: false,
       Devices: [],
+      GroupAdd: null,
+      PidMode: '',
+      ...(given.publishes && { PortBindings: { '80/tcp': [{ HostPort: '8080' }] } }),
       ...given.hostConfig,
     },
     NetworkSettings: {
-      Networks: { front: { Aliases: [`${name}-web-1`, 'web'], IPAMConfig: {}, ...given.attachment } },
+      Networks: {
+        front: {
+          Aliases: [`${name}-web-1`, 'web'],
+          IPAMConfig: {},
+          IPAddress: '172.19.0.2',
+          IPPrefixLen: 16,
+          ...given.attachment,
+        },
+      },
     },
     Mounts: [{ Type: 'volume', Name: 'blog_data', Destination: '/data', RW: true, ...given.mount }],
     ...given.inspected,
@@ -90,7 +109,7 @@ async function compare(changes: Partial<typeof unchanged>) {
   onTestFinished(() => fake.close())
   const Mounts = [{ Type: 'volume', Source: given.plannedSource, Target: '/data' }]
   const TaskTemplate = {
-    ContainerSpec: { Image: 'web', Env: ['MODE=live'], Mounts, ...given.planned },
+    ContainerSpec: { Image: 'web', Env, Mounts, ...given.planned },
     Networks: given.plannedNetworks.map((Target) => ({ Target })),
     Placement: { Constraints: given.constraints },
   }
@@ -99,8 +118,21 @@ async function compare(changes: Partial<typeof unchanged>) {
     Labels: given.labels,
     Mode: { Replicated: { Replicas: given.replicas } },
     TaskTemplate,
+    EndpointSpec: {
+      Ports: given.publishes ? [{ TargetPort: 80, PublishedPort: 8080, PublishMode: 'host' }] : [],
+    },
   }
-  const context = { engine: fake.engine, node, nodes, signal: new AbortController().signal }
+  const stdout = given.listeners.map((address) => `0: ${address} 00000000:0000 0A 0`).join('\n')
+  const host = fakeHost({ engine: fake.engine, run: () => ({ stdout }) })
+  const context = {
+    engine: fake.engine,
+    host,
+    pool: '10.0.0.0/8',
+    fixedSubnets: given.fixedSubnets,
+    node,
+    nodes,
+    signal: new AbortController().signal,
+  }
   const project = await inspectProject(fake.engine, 'blog', context.signal)
   return compareWithStack(
     project,
@@ -115,6 +147,8 @@ const crashing = { listed: { State: 'restarting' }, inspected: { State: { ExitCo
 const routedThrough = (network: string) => ({ Labels: { 'traefik.docker.network': network } })
 const RELAY = { 'swarmdeck.relay': 'outer' }
 const notFound = { failure: 'notFound' }
+const OWN_ADDRESS = '020013AC:0050'
+const PROXY = ['warning plan.projectProxy']
 const UNSUPPORTED = ['error plan.projectUnsupported']
 
 it.each<[string, Partial<typeof unchanged>, string[]]>([
@@ -188,6 +222,32 @@ it.each<[string, Partial<typeof unchanged>, string[]]>([
   ['it has a device', { hostConfig: { Devices: [{ PathOnHost: '/dev/dri' }] } }, UNSUPPORTED],
   ['it has a GPU', { hostConfig: { DeviceRequests: [{ Count: -1 }] } }, UNSUPPORTED],
   ['it is privileged', { hostConfig: { Privileged: true } }, UNSUPPORTED],
+  ['it has another group', { hostConfig: { GroupAdd: ['999'] } }, UNSUPPORTED],
+  ['it sees the host’s processes', { hostConfig: { PidMode: 'host' } }, UNSUPPORTED],
+  ['it listens on all addresses', { publishes: true }, []],
+  [
+    'it listens on its hostname',
+    { publishes: true, listeners: [OWN_ADDRESS] },
+    ['error plan.projectListener'],
+  ],
+  [
+    'Java listens on its hostname',
+    { publishes: true, listeners: [`0000000000000000FFFF0000${OWN_ADDRESS}`] },
+    ['error plan.projectListener'],
+  ],
+  ['it listens on each interface', { publishes: true, listeners: [OWN_ADDRESS, '0100007F:0050'] }, []],
+  ['an unpublished port is on its hostname', { publishes: true, listeners: ['020013AC:0051'] }, []],
+  [
+    'the check of its ports is off',
+    { publishes: true, listeners: [OWN_ADDRESS], labels: { 'swarmdeck.check': 'false' } },
+    [],
+  ],
+  ['it trusts Docker’s bridges', { trusted: '127.0.0.1, 172.16.0.0/12' }, PROXY],
+  ['it also trusts the swarm’s pool', { trusted: '172.16.0.0/12 10.0.0.0/8' }, []],
+  ['it trusts another network', { trusted: '192.168.1.0/24,172.17.0.1' }, []],
+  ['its network keeps its subnet', { trusted: '172.19.0.0/16', fixedSubnets: ['172.19.0.0/16'] }, []],
+  ['its proxy still comes through a bridge', { trusted: '172.16.0.0/12', publishes: true }, []],
+  ['it trusts only its old gateway', { trusted: '172.19.0.1', publishes: true }, PROXY],
   ['it uses a VPN container', { hostConfig: { NetworkMode: 'container:f00' } }, UNSUPPORTED],
   ['it has a fixed address', { attachment: { IPAMConfig: { IPv6Address: 'fd00::2' } } }, UNSUPPORTED],
   [
@@ -226,6 +286,13 @@ it('advises commands that keep a shared network’s name, isolation, aliases and
     'docker start proxy-web-1',
     '{ external: true, name: front }',
   ])
+})
+
+it('names the variables that trust a shared network, but not their values', async () => {
+  const findings = await compare({ otherProjectNetwork: 'front', trusted: '172.19.0.9' })
+  expect(findings[0]?.hint).toContain('TRUSTED_PROXIES of blog-web-1 and TRUSTED_PROXIES of proxy-web-1')
+  expect(findings[1]?.message).toContain('TRUSTED_PROXIES')
+  expect(JSON.stringify(findings)).not.toContain('172.19')
 })
 
 it('suggests a separate volume for each mount that is left behind', async () => {

@@ -2,6 +2,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { isCheckDisabled } from '../../../../shared/network/siteCheckUrls.ts'
+import { readPorts } from '../../../../shared/services/serviceSettings.ts'
 import { isCacheTarget, isMarked, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath, cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
@@ -11,16 +13,20 @@ import { unescapeTemplate } from '../../../core/compose/swarmTemplates.ts'
 import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
+import { readListeners } from '../../../core/hosts/containerListeners.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import { hasWrittenFiles } from '../../preflight/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { findLocalMounts, type DesiredService } from '../../stacks/index.ts'
 import { checkLocalNetworks } from './checkLocalNetworks.ts'
+import { checkTrustedProxies, type OverlaySubnets } from './checkTrustedProxies.ts'
 import { compareProjectPorts } from './comparePorts.ts'
 import { finding, refuseProject } from './finding.ts'
 import { readImage, type InspectedContainer, type InspectedProject } from './inspectProject.ts'
 import { checkRelayImage } from './relayImage.ts'
 
-interface Context {
+interface Context extends OverlaySubnets {
+  readonly host: Host
   /** The engine of the project's node. */
   readonly engine: Engine
   readonly node: SwarmNode
@@ -55,6 +61,8 @@ export async function compareWithStack(
       ...(await compareImage(container, service, context)),
       ...compareSettings(container, service),
       ...checkHealth(container, service),
+      ...(await checkListeners(container, service, context)),
+      ...checkTrustedProxies(container, service, services, context),
       ...checkTraefikNetwork(service),
     ]
     findings.push(...own.map((each) => ({ ...each, item: service.name })))
@@ -169,6 +177,25 @@ function checkHealth({ name, state, health, lastExitCode }: InspectedContainer, 
     `${name} ${health === 'starting' ? 'has not passed its health check yet' : 'is unhealthy'}, and Swarm stops unhealthy tasks.`,
     'Wait until it is healthy, or set “healthcheck: { disable: true }”.',
   )
+}
+
+/** A task's hostname resolves to its overlay address, but a published port leads to another of its interfaces. */
+async function checkListeners(
+  { id, name }: InspectedContainer,
+  { spec }: Service,
+  { host, signal }: Context,
+) {
+  const targets = readPorts(spec).flatMap(({ protocol, target }) => (protocol === 'tcp' ? target : []))
+  if (targets.length === 0 || isCheckDisabled({ name, labels: spec.Labels ?? {} })) return []
+  const ports = ((await readListeners(host, id, signal)) ?? []).flatMap(
+    ({ port, address, hasSeveralAddresses }) =>
+      targets.includes(port) && address !== undefined && !hasSeveralAddresses ? String(port) : [],
+  )
+  if (ports.length === 0) return []
+  const message = `${name} listens on port ${formatList(ports)} only at its container’s address, so a stack’s published port would not reach it.`
+  const hint =
+    'In the Compose file, make it listen on 0.0.0.0 (for Next.js, set HOSTNAME=0.0.0.0). Run “docker compose up -d”, then convert the project again.'
+  return [finding('error', 'plan.projectListener', message, hint)]
 }
 
 function checkTraefikNetwork({ name, spec }: Service) {

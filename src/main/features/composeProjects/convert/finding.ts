@@ -12,6 +12,6 @@ export const refuseProject = (subject: string, needs: readonly string[]): PlanFi
   finding(
     'error',
     'plan.projectUnsupported',
-    `${subject} needs ${formatList(needs)}, which Swarm cannot provide.`,
+    `${subject} needs ${formatList(needs)}, which a stack cannot provide.`,
     'The project can stay on Compose.',
   )

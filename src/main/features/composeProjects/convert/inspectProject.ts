@@ -15,6 +15,8 @@ import { derivePortLabels } from './traefikPort.ts'
 const words = list(z.string())
 const attachment = z.object({
   Aliases: words,
+  IPAddress: text,
+  IPPrefixLen: numberOrZero,
   IPAMConfig: z.object({ IPv4Address: text, IPv6Address: text }).nullish(),
 })
 const portMap = z.record(z.string(), list(z.object({ HostIp: text, HostPort: text }))).nullish()
@@ -114,13 +116,15 @@ export async function readDetails(engine: Engine, id: string, signal: AbortSigna
   }
 }
 
-/** Lists the container's settings that Swarm cannot provide. */
+/** Lists the container's settings that a stack cannot provide. */
 function listUnsupportedNeeds({ HostConfig }: z.infer<typeof containerRecord>): string[] {
   const needs = {
     'a device': ['Devices', 'DeviceRequests', 'DeviceCgroupRules'].some(
       (key) => listOf(HostConfig[key]).length > 0,
     ),
     'privileged mode': HostConfig['Privileged'] === true,
+    'additional groups (group_add)': listOf(HostConfig['GroupAdd']).length > 0,
+    'the host’s processes (pid: host)': HostConfig['PidMode'] === 'host',
     'another container’s namespace': ['NetworkMode', 'PidMode', 'IpcMode'].some((key) =>
       textOf(HostConfig[key]).startsWith('container:'),
     ),

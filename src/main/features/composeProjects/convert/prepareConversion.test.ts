@@ -57,7 +57,7 @@ async function prepare(composeExitCode = 0) {
     signal,
   )
   const check = async (...findings: object[]) =>
-    (await conversion.check(stub({ services, source, plan: { findings } }), signal)).filter(
+    (await conversion.check(stub({ services, source, networks: [], plan: { findings } }), signal)).filter(
       ({ severity }) => severity !== 'note',
     )
   return { conversion, check, host }
@@ -118,12 +118,12 @@ it('stops nothing if the relay’s image cannot be pulled', async () => {
   expect(host.ran.filter(({ script }) => script.includes(' down '))).toEqual([])
 })
 
-it('saves the databases’ images for the way back, but no values', async () => {
+it('saves the images for the way back, but no values', async () => {
   const undo = (await prepare()).conversion.toUndo(stub({ services, plan: { id: 'plan' } }))
   expect(undo).toMatchObject({
     planId: 'plan',
     variables: ['KEY'],
-    services: [{ name: 'web' }, { databaseImage: 'postgres:16' }],
+    services: [{ databaseImage: 'web:1' }, { databaseImage: 'postgres:16' }],
   })
-  expect(JSON.stringify(undo)).not.toMatch(/Marker|web:1/)
+  expect(JSON.stringify(undo)).not.toMatch(/Marker/)
 })

@@ -2,13 +2,12 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { commandLine } from '../../../../shared/actions/index.ts'
 import { preventsStart } from '../../../../shared/compose/planSummary.ts'
-import { isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
+import { DEFAULT_POOL } from '../../../../shared/network/addresses.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { Core } from '../../../core/core.ts'
 import { socketOf } from '../../../core/dockerEndpoints/endpoint.ts'
-import type { PrepareReplacement } from '../../stacks/index.ts'
+import { toAddressPool, type PrepareReplacement } from '../../stacks/index.ts'
 import { findCompose } from '../findCompose.ts'
 import { createDownSteps } from '../projectActions.ts'
 import { getProjectNode } from '../projectNode.ts'
@@ -86,14 +85,11 @@ export const prepareConversion =
         ...undo,
         planId: plan.id,
         services: undo.services.map((each) => {
-          const { spec = {} } = services.find(({ key }) => key === each.name) ?? {}
-          const image = imageOf(spec)
-          return isDatabaseImage({ image, labels: labelMap.parse(spec.Labels) })
-            ? { ...each, databaseImage: image }
-            : each
+          const service = services.find(({ key }) => key === each.name)
+          return service ? { ...each, databaseImage: imageOf(service.spec) } : each
         }),
       }),
-      check: async ({ services, plan }, each) => {
+      check: async ({ services, networks, plan }, each) => {
         const current = await host.engine(each)
         const latest = await inspectProject(current, name, each)
         if (toKey(latest) !== toKey(project))
@@ -104,7 +100,15 @@ export const prepareConversion =
               details: { planChanged: true },
             },
           )
-        const context = { engine: current, node, nodes: [...state.nodes.values()], signal: each }
+        const context = {
+          engine: current,
+          host,
+          node,
+          nodes: [...state.nodes.values()],
+          pool: state.info?.defaultAddressPool[0] ?? DEFAULT_POOL,
+          fixedSubnets: networks.flatMap((own) => toAddressPool(own).subnets),
+          signal: each,
+        }
         const staying = services.filter((own) =>
           findEligibleNodes(own.name, own.spec, context.nodes).every(({ id }) => id === nodeId),
         )

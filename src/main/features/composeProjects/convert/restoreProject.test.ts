@@ -190,7 +190,7 @@ it.each([
   ['postgres:16@sha256:a', 'postgres:16.1@sha256:a', 0],
   ['postgres:16', 'postgres:16@sha256:a', 0],
   [undefined, 'web:2', 0],
-])('warns only if a database has another image: %s, now %s', async (databaseImage, image, count) => {
+])('warns only if a service has another image: %s, now %s', async (databaseImage, image, count) => {
   swarm.add('other_db')
   swarm.add('shop_db', { image })
   const own = { ...action, services: ['db', 'removed'].map((name) => ({ name, volumes: [], databaseImage })) }

@@ -101,7 +101,8 @@ export async function findRestartLogin(
   return fail(`its files in ${action.folder} are unreadable or mount other folders`)
 }
 
-const findChangedDatabases = ({ stack, services }: RestoreAction, state: ClusterState): string[] =>
+/** Covers every service, because an app migrates its data when it is updated. */
+const findChangedImages = ({ stack, services }: RestoreAction, state: ClusterState): string[] =>
   services.flatMap(({ name, databaseImage }) => {
     const service = [...state.services.values()].find((each) => each.name === `${stack}_${name}`)
     if (service === undefined || databaseImage === undefined) return []
@@ -112,7 +113,7 @@ const findChangedDatabases = ({ stack, services }: RestoreAction, state: Cluster
         : before.path === now.path && before.tag === now.tag
     return isSame
       ? []
-      : `The image of ${service.name} has changed since the conversion. The older image may not be able to read its data.`
+      : `The image of ${service.name} has changed since the conversion. Compose will start the older image, which may be unable to read the newer data.`
   })
 
 async function prepare(action: RestoreAction, { tools, signal }: ActionContext<ProjectTools>) {
@@ -127,7 +128,7 @@ async function prepare(action: RestoreAction, { tools, signal }: ActionContext<P
   const compose = await findCompose(await host.engine(signal), host, tools.socket, signal)
   const cli = await findRestartLogin(host, compose, action, env, signal)
   if (cli instanceof AppError) throw cli
-  return { host, cli, warnings: findChangedDatabases(action, state) }
+  return { host, cli, warnings: findChangedImages(action, state) }
 }
 
 export const restoreProject = defineAction<'compose.restore', ProjectTools>({
@@ -135,8 +136,8 @@ export const restoreProject = defineAction<'compose.restore', ProjectTools>({
   preview: async (action, { tools, signal }) => ({
     title: `Return ${action.project} to Compose?`,
     intro: `The stack will be removed, without its volumes. Compose will start ${action.project} from ${action.folder}, with the data on ${getProjectNode(await tools.clusterState(signal), action.node).hostname}. Later edits, and data that has moved elsewhere, will not carry over.`,
-    consequences: findChangedDatabases(action, await tools.clusterState(signal)).map((text) =>
-      consequence('warn', text, 'Back up the database first.'),
+    consequences: findChangedImages(action, await tools.clusterState(signal)).map((text) =>
+      consequence('warn', text, 'Back up the data first.'),
     ),
     commands: commandLine(action),
     confirm: 'Return to Compose',

@@ -27,6 +27,8 @@ import { dropUnsupportedKeys } from './unsupportedKeys.ts'
 import { adaptPort } from './ports.ts'
 import { containersOf } from './runningProject.ts'
 
+const MAX_HOSTNAME_LENGTH = 64
+
 /**
  * Returns the network mode with its variables expanded. If an unset variable makes the mode incomplete,
  * returns the original text instead, so that messages can show it.
@@ -42,6 +44,7 @@ export function adaptNetworking(context: RuleContext): void {
   adaptLinks(context)
   adaptContainerName(context)
   keepContainerNames(context)
+  joinDomainName(context)
   const networks = mapIn(context.node, 'networks')
   for (const pair of networks?.items ?? []) {
     if (!isMap(pair.value)) continue
@@ -198,6 +201,33 @@ function adaptContainerName(context: RuleContext): void {
   if (!on) return
   dropKey(node, 'container_name')
   if (isReachable) addAlias(context, written)
+}
+
+function joinDomainName(context: RuleContext): void {
+  const { node, service, stack } = context
+  const [host = '', domain = ''] = ['hostname', 'domainname'].map((key) => textIn(node, key) ?? '')
+  const [shortName, suffix] = [expandVariables(context, host), expandVariables(context, domain)]
+  const name = `${shortName}.${suffix}`
+  if (
+    !isPlain(shortName) ||
+    suffix === '' ||
+    shortName.endsWith(`.${suffix}`) ||
+    name.length > MAX_HOSTNAME_LENGTH
+  )
+    return
+  const { on } = context.propose({
+    key: 'domainname',
+    idSuffix: 'hostname.domain',
+    effect: 'changed',
+    title: `The hostname becomes ${name}`,
+    reason: 'Swarm does not set a domain name for tasks.',
+    // A deployed service may have data that depends on its hostname.
+    on: !stack.deployed?.services.get(service ?? '')?.some((each) => textIn(each, 'hostname') === host),
+  })
+  if (!on) return
+  setKey(node, 'hostname', quoted(`${host}.${domain}`))
+  dropKey(node, 'domainname')
+  if (shortName !== service && !isOnNodeNetwork(context)) addAlias(context, host)
 }
 
 /** A proxy's configuration may use a name that Compose generated, such as `wiki-app-1`. */

@@ -110,7 +110,7 @@ function proposeBinding(context: RuleContext, item: unknown, binding: Binding): 
       way === everywhere.id
         ? 'Anyone who can reach a node can connect, even if ufw blocks the port.'
         : way === 'relay' && hidesClients
-          ? 'The service will not see its clients’ addresses, and the node’s firewall must allow the port.'
+          ? 'The service will not see its clients’ addresses.'
           : '',
     switchable: false,
     ways: [option, everywhere, internalOnly],

@@ -1,11 +1,13 @@
 // Converts single-host networks to overlay networks.
 import { isMap, type YAMLMap } from 'yaml'
 import { networkKeySupport } from '../keySupport.ts'
+import { networksOf } from '../service/networking.ts'
 import { dropUnsupportedKeys } from '../service/unsupportedKeys.ts'
 import { quoteBooleans } from '../service/values.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,
+  ensureMap,
   hasKey,
   keyOf,
   mapIn,
@@ -46,6 +48,27 @@ export function adaptNetwork(context: RuleContext, name: string): void {
   dropBridgeOptions(context)
   adaptIpam(context)
   dropUnsupportedKeys(context, networkKeySupport)
+}
+
+/** Swarm cannot update a network, so `up --adopt` repeats what the conversion set. */
+export function keepNetworksAttachable(top: RuleContext, services: readonly RuleContext[]): void {
+  const { root, conversion, deployed } = top.stack
+  const used = services.flatMap(({ node }) => (networksOf(node).length > 0 ? networksOf(node) : 'default'))
+  for (const name of new Set(used)) {
+    if (!conversion && !(deployed?.isConverted && deployed.isAttachable(name))) continue
+    const network = mapIn(root, 'networks', name)
+    const isExternal =
+      hasKey(network, 'external') && expandVariables(top, textIn(network, 'external') ?? '') !== 'false'
+    if (isExternal || hasKey(network, 'attachable')) continue
+    const { on } = top.propose({
+      key: 'networks',
+      id: `networks.${name}.attachable`,
+      effect: 'changed',
+      title: `The network ${name} stays open to “docker run --network”`,
+      reason: 'A container can join an overlay network only if the network is attachable.',
+    })
+    if (on) setKey(ensureMap(root, 'networks', name), 'attachable', plainScalar('true'))
+  }
 }
 
 function dropBridgeOptions(context: RuleContext): void {
