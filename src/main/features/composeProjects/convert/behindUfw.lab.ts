@@ -24,7 +24,7 @@ describe.skipIf(!canStartLab)('a conversion behind ufw', { timeout: 300_000 }, (
     )
   const fromNeighbor = (port: number) =>
     server.sh(
-      `docker exec $(docker ps -qf name=monitor) timeout 3 wget -qO- ${address}:${port} || echo blocked`,
+      `docker exec $(docker ps -qf name=monitor_web) timeout 3 wget -qO- ${address}:${port} || echo blocked`,
     )
 
   beforeAll(async () => {
@@ -67,10 +67,12 @@ describe.skipIf(!canStartLab)('a conversion behind ufw', { timeout: 300_000 }, (
   })
 
   it('stops until a server listens on all addresses', async () => {
-    const settings = `ports: ["8395:80"], healthcheck: { disable: true }, entrypoint: [sh, -c, 'httpd -f -h /www -p $$HOSTNAME:80']`
+    // Like Next.js, the server listens on the address of $HOSTNAME.
+    const script = 'set -- $$(grep -w $$HOSTNAME /etc/hosts) $$HOSTNAME; exec httpd -f -h /www -p $$1:80'
+    const settings = `ports: ["8395:80"], healthcheck: { disable: true }, entrypoint: [sh, -c, '${script}']`
     const next = projectOf('next', settings)
     await server.start(next)
-    await expect.poll(() => fromOutside(8395)).toBe('web 1.0')
+    await expect.poll(() => fromOutside(8395), { timeout: 30_000 }).toBe('web 1.0')
     expect((await server.plan(next)).findings[0]).toMatchObject({
       severity: 'error',
       code: 'plan.projectListener',
