@@ -24,7 +24,7 @@ describe.skipIf(!canStartLab)('a conversion behind ufw', { timeout: 300_000 }, (
     )
   const fromNeighbor = (port: number) =>
     server.sh(
-      `docker exec $(docker ps -qf name=monitor_web) timeout 3 wget -qO- ${address}:${port} || echo blocked`,
+      `timeout 5 docker exec $(docker ps -qf name=monitor_web) wget -qO- ${address}:${port} || echo blocked`,
     )
 
   beforeAll(async () => {
@@ -63,10 +63,10 @@ describe.skipIf(!canStartLab)('a conversion behind ufw', { timeout: 300_000 }, (
     // The stop was no false alarm.
     for (const command of commands) await server.sh(command.replace('prepend', 'delete'))
     expect(await probe()).toEqual(['web 1.0', 'blocked', 'blocked', 'blocked'])
-    await server.sh('ufw disable')
   })
 
   it('stops until a server listens on all addresses', async () => {
+    await server.sh('ufw disable')
     // Like Next.js, the server listens on the address of $HOSTNAME.
     const script = 'set -- $$(grep -w $$HOSTNAME /etc/hosts) $$HOSTNAME; exec httpd -f -h /www -p $$1:80'
     const settings = `ports: ["8395:80"], healthcheck: { disable: true }, entrypoint: [sh, -c, '${script}']`
@@ -80,6 +80,19 @@ describe.skipIf(!canStartLab)('a conversion behind ufw', { timeout: 300_000 }, (
     await server.start(projectOf('next', `${settings}, environment: [HOSTNAME=0.0.0.0]`))
     await server.convert(next)
     expect(await fromOutside(8395)).toBe('web 1.0')
+  })
+
+  it('warns about a new tag with the converted digest', async () => {
+    const { app, connectionId, context } = swarmdeck
+    const current = await server.sh(
+      'docker service inspect -f {{.Spec.TaskTemplate.ContainerSpec.Image}} next_web',
+    )
+    const preview = async (image: string) => {
+      const action = { kind: 'service.image', service: 'next_web', image } as const
+      return JSON.stringify(await app.handlers.actions.preview({ connectionId, action }, context))
+    }
+    expect(await preview(current.replace(':1.0@', ':2.0@'))).toContain('its digest has not changed')
+    expect(await preview(WEB.replace(':1.0', ':2.0'))).not.toContain('its digest has not changed')
   })
 
   it('keeps the data of Redis, a domain name, and access with docker run', async () => {
