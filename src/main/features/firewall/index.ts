@@ -13,7 +13,7 @@ export {
   type GetNodeHost,
 } from './allowList.ts'
 export { applySwarmRules, toSwarmMember, type AddedRules } from './applySwarmRules.ts'
-export { buildPortRule, listNamedClients, type ServiceTraffic } from './buildPortRule.ts'
+export { buildPortRule } from './buildPortRule.ts'
 export { listExtraAddresses, readAllowedPeers, type AllowedPeers } from './extraAddresses.ts'
 export { findBlockingLocations } from './findBlockingLocations.ts'
 export { findDropRule } from './findDropRule.ts'

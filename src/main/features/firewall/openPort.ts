@@ -10,7 +10,7 @@ export interface PortOpening extends PeerTraffic {
   readonly place: RuleLocation
   readonly direction: 'in' | 'out'
   /** Limits an inbound rule to one of the node's addresses. */
-  readonly destination?: string
+  readonly destination?: string | undefined
   readonly comment?: string
 }
 

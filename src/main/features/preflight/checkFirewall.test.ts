@@ -118,6 +118,10 @@ it.each<[string, Partial<typeof defaults>]>([
   ['one client may use the port', { relayed, firewall: ufw('-s 10.9.0.5/32 -p tcp --dport 8096 -j ACCEPT') }],
   ['the tasks’ bridge is allowed', { ...conversion, firewall: ufw('-i docker_gwbridge -j ACCEPT') }],
   ['Docker’s subnets are allowed', { ...conversion, firewall: ufw('-s 172.16.0.0/12 -j ACCEPT') }],
+  [
+    'an older Engine never forwarded between bridges',
+    { ...conversion, firewall: ufw().replace('*nat', '*nat\n[0:0] -A DOCKER -i docker_gwbridge -j RETURN') },
+  ],
   ['the node runs no task', { ...conversion, hasNeighbor: false }],
   ['the other stack uses the routing mesh', { isConversion: true, other: { nodeId: 'n1', mode: 'ingress' } }],
   ['the other stack is on another node', { isConversion: true }],

@@ -1,126 +1,98 @@
 // Docker forwards a published port past the node's firewall, with two exceptions: the relay listens on the node itself,
-// and Docker does not forward connections from docker_gwbridge, which all tasks share.
+// and connections are not forwarded within docker_gwbridge, which all tasks share.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { formatListener, isLoopbackAddress, readRelayedPorts } from '../../../shared/network/portRelay.ts'
+import { isLoopbackAddress } from '../../../shared/network/portRelay.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { inspectNetworkById } from '../../core/docker/api/networks.ts'
 import { orNull } from '../../core/docker/notFound.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import { buildPortRule, listNamedClients, readRules, type ServiceTraffic } from '../firewall/index.ts'
-import { findEligibleNodes, listPublishedPorts, publishedPorts } from '../services/index.ts'
+import { buildPortRule, readRules, toTrafficLabel, type Traffic } from '../firewall/index.ts'
+import {
+  findEligibleNodes,
+  listPublishedPorts,
+  publishedPorts,
+  type PublishedPort,
+} from '../services/index.ts'
 import { warning, type Check, type Facts, type Problem } from './check.ts'
 
-const GATEWAY_BRIDGE = 'docker_gwbridge'
+const BRIDGE = 'docker_gwbridge'
 const TIMEOUT_MS = 20_000
-
-type Port = Pick<ServiceTraffic, 'port' | 'proto'> & { readonly service: string }
-type RelayPort = Port & { readonly address: string }
 
 export const checkFirewall: Check = async (services, facts) => {
   const { state, replacedProject, isViewer } = facts
-  if (isViewer === true) return []
   const added = services.flatMap(({ name, before, after }) => {
-    const current = readRelayedPorts(before?.Labels).map(formatListener)
-    return readRelayedPorts(after.Labels)
-      .filter((each) => !isLoopbackAddress(each.address) && !current.includes(formatListener(each)))
-      .flatMap(({ address, published: port }) =>
-        findEligibleNodes(name, after, [...state.nodes.values()]).map(
-          (node) => ({ node, service: name, address, port, proto: 'tcp' }) as const,
-        ),
-      )
+    const current = publishedPorts(name, before ?? {})
+    return publishedPorts(name, after)
+      .filter(({ port, address }) => !current.some((each) => each.port === port && each.address === address))
+      .filter(({ host, address = '' }) => host && !isLoopbackAddress(address) && isViewer !== true)
+      .map((port) => ({ ...port, nodes: findEligibleNodes(name, after, [...state.nodes.values()]) }))
   })
-  const checks = [...Map.groupBy(added, ({ node }) => node)].map(([node, ports]) =>
-    checkNode(node, ports, facts, (host, signal) => checkRelay(node, ports, host, signal)),
+  const checks = [...Map.groupBy(added, ({ address }) => address)].flatMap(([address, ports]) =>
+    address === undefined
+      ? []
+      : (ports[0]?.nodes ?? []).map((node) => checkNode(node, ports, facts, address)),
   )
   const node = state.nodes.get(replacedProject?.nodeId ?? '')
-  if (node === undefined) return (await Promise.all(checks)).flat()
-
-  // Under Compose, the project has its own bridge. As a stack, it shares one with the tasks on its node.
-  const running = new Set(
-    [...state.tasks.values()].flatMap((task) =>
-      task.nodeId === node.id && task.phase === 'running' ? (state.services.get(task.serviceId) ?? []) : [],
-    ),
-  )
-  const ports = [
-    ...services.flatMap(({ name, after }) => publishedPorts(name, after)),
-    ...listPublishedPorts([...running]).filter(({ address }) => address === undefined),
-  ]
-    .filter(({ host, address = '', port }) => host && !isLoopbackAddress(address) && !port.endsWith('sctp'))
-    .map(({ service, port }): Port => ({
-      service,
-      port: parseInt(port),
-      proto: port.endsWith('udp') ? 'udp' : 'tcp',
-    }))
-  checks.push(checkNode(node, ports, facts, (host, signal) => checkNeighbors(node, ports, host, signal)))
+  if (node !== undefined) {
+    // The project may also be a client of the stacks on its node.
+    const tasks = [...state.tasks.values()].filter(({ nodeId }) => nodeId === node.id)
+    const others = listPublishedPorts(tasks.flatMap(({ serviceId }) => state.services.get(serviceId) ?? []))
+    checks.push(checkNode(node, [...added, ...others.filter(({ host, address }) => host && !address)], facts))
+  }
   return (await Promise.all(checks)).flat()
 }
 
-/** @param check returns null if it cannot read the firewall */
+/** @param address the relay's address. Without it, the clients are the node's tasks. */
 async function checkNode(
-  { id, hostname }: SwarmNode,
-  ports: readonly Port[],
+  node: SwarmNode,
+  ports: PublishedPort[],
   facts: Facts,
-  check: (host: Host, signal: AbortSignal) => Promise<Problem[] | null>,
+  address?: string,
 ): Promise<Problem[]> {
   if (ports[0] === undefined) return []
+  const { service } = ports[0]
   const signal = withTimeout(facts.signal, TIMEOUT_MS)
-  const problems = await facts
-    .nodeHost(id, signal)
-    .then((host) => (host.simulated === undefined ? check(host, signal) : []))
-    .catch(() => (facts.signal.throwIfAborted(), null))
-  const message = `Swarmdeck could not check whether the firewall on ${hostname} blocks ${formatPorts(ports)}.`
-  const hint = `The check needs root access. A firewall must allow connections from ${GATEWAY_BRIDGE}, and from the clients of a relayed port.`
-  return problems ?? [warning('plan.firewallUnchecked', ports[0].service, message, hint)]
-}
-
-async function checkRelay(node: SwarmNode, ports: readonly RelayPort[], host: Host, signal: AbortSignal) {
-  const problems: Problem[] = []
-  for (const [address, own] of Map.groupBy(ports, (each) => each.address)) {
-    const rules = await readRules(host, address, signal)
-    if (rules === null) return null
-    const peer = address.includes(':') ? '::/0' : '0.0.0.0/0'
-    // The node's address stands for its subnet.
-    const traffic = own.map((each) => ({
-      ...each,
-      peer,
-      destination: address,
-      clients: [address, ...listNamedClients(rules, each.port)],
-    }))
-    problems.push(...refuse(node, buildPortRule(rules, traffic), `from other machines to ${address}`))
+  const traffic = ports.map(({ port }): Traffic => ({
+    port: parseInt(port),
+    proto: port.endsWith('udp') ? 'udp' : 'tcp',
+  }))
+  const describe = (list: readonly Traffic[]) =>
+    `port ${formatList([...new Set(list.map(toTrafficLabel))])} for ${address ? `clients of ${address}` : 'its stacks'}`
+  try {
+    const host = await facts.nodeHost(node.id, signal)
+    if (host.simulated !== undefined) return []
+    const peer = address
+      ? address.includes(':')
+        ? '::/0'
+        : '0.0.0.0/0'
+      : await findTaskSubnet(await host.engine(signal), signal)
+    if (peer === null) return []
+    const rules = await readRules(host, address ?? '', signal)
+    if (rules === null) throw new Error('The firewall is unreadable')
+    // With this rule, as before Engine 29, the firewall already applies between Compose projects.
+    if (!address && rules.sections.get('iptables')?.includes(`-A DOCKER -i ${BRIDGE} -j RETURN`)) return []
+    const rule = buildPortRule(address ? rules : { ...rules, device: BRIDGE }, traffic, peer, address)
+    if (rule === null) return []
+    const message = `The firewall on ${node.hostname} would block ${describe(rule.blocked)}.`
+    const hint = `As root on ${node.hostname}, run “${rule.command}”${rule.isVolatile ? ', and save the rule' : ''}. Then try again.`
+    return [
+      {
+        ...warning('plan.firewall', service, message, hint),
+        harm: { kind: 'outage', code: 'engine.conflict' },
+      },
+    ]
+  } catch {
+    facts.signal.throwIfAborted()
+    const message = `Swarmdeck could not check whether the firewall on ${node.hostname} blocks ${describe(traffic)}.`
+    const hint = `The check needs root access. Make sure that the port is open${address ? '' : ` to ${BRIDGE}`}.`
+    return [warning('plan.firewallUnchecked', service, message, hint)]
   }
-  return problems
 }
 
-async function checkNeighbors(node: SwarmNode, ports: readonly Port[], host: Host, signal: AbortSignal) {
-  const bridge = await orNull(inspectNetworkById(await host.engine(signal), GATEWAY_BRIDGE, signal))
-  if (Object.keys(recordOf(getPath(bridge, 'Containers'))).every((id) => id === 'ingress-sbox')) return []
-  const peer = textOf(getPath(listOf(getPath(bridge, 'IPAM', 'Config'))[0], 'Subnet'))
-  const rules = await readRules(host, '', signal)
-  if (rules === null) return null
-  const traffic = ports.map((each) => ({ ...each, peer, clients: [peer] }))
-  return refuse(
-    node,
-    buildPortRule({ ...rules, device: GATEWAY_BRIDGE }, traffic),
-    'from its stacks to its own address',
-  )
-}
-
-const formatPorts = (ports: readonly Port[]): string =>
-  `port ${formatList([...new Set(ports.map(({ port, proto }) => `${port}/${proto}`))])}`
-
-function refuse(
-  { hostname }: SwarmNode,
-  rule: ReturnType<typeof buildPortRule<Port & ServiceTraffic>>,
-  route: string,
-): Problem[] {
-  if (rule === null) return []
-  const problem = warning(
-    'plan.firewall',
-    rule.blocked[0]?.service ?? '',
-    `The firewall on ${hostname} would block connections ${route} on ${formatPorts(rule.blocked)}.`,
-    `As root on ${hostname}, run “${rule.command}”${rule.isVolatile ? ', and save the rule for the next boot' : ''}. Then try again.`,
-  )
-  return [{ ...problem, harm: { kind: 'outage', code: 'engine.conflict' } }]
+/** Returns null if the node has no tasks. */
+async function findTaskSubnet(engine: Facts['engine'], signal: AbortSignal): Promise<string | null> {
+  const bridge = await orNull(inspectNetworkById(engine, BRIDGE, signal))
+  const isUsed = Object.keys(recordOf(getPath(bridge, 'Containers'))).some((id) => id !== 'ingress-sbox')
+  return isUsed ? textOf(getPath(listOf(getPath(bridge, 'IPAM', 'Config'))[0], 'Subnet')) : null
 }

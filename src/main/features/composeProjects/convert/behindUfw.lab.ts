@@ -48,6 +48,9 @@ describe.skipIf(!canStartLab)('a conversion behind ufw', { timeout: 300_000 }, (
     const app = projectOf('app', `ports: ["8394:80", "${address}:8096:80"]`)
     for (const project of [monitor, app]) await server.start(project)
     await server.convert(monitor)
+    // Engine 29 no longer has these rules, which keep a container from using the published ports of other bridges.
+    await server.sh(`iptables -t nat -S DOCKER | sed -n 's/^-A\\(.* -j RETURN\\)$/-D\\1/p' | xargs -rL1 iptables -t nat
+      iptables -F DOCKER-ISOLATION-STAGE-1 || true`)
     const probe = () => Promise.all([8394, 8096].flatMap((port) => [fromOutside(port), fromNeighbor(port)]))
     expect(await probe()).toEqual(Array(4).fill('web 1.0'))
 

@@ -18,8 +18,6 @@ import type { RuleContext } from '../ruleContext.ts'
 import { targetOf } from './parseMount.ts'
 import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 
-const ANONYMOUS_NAME = /^[0-9a-f]{64}$/
-
 const sourceOf = (item: unknown): string =>
   isMap(item) ? (textIn(item, 'source') ?? '') : (splitMount(textOf(item) ?? '').slice(0, -1)[0] ?? '')
 
@@ -38,12 +36,8 @@ export function keepAnonymousData(context: RuleContext): void {
   for (const { source, target } of isDatabase ? container.mounts : converted) {
     const mounts = seqIn(node, 'volumes') ?? list([])
     const written = mounts.items.find((item) => targetOf(item) === target)
-    if (
-      !ANONYMOUS_NAME.test(source) ||
-      sourceOf(written) !== '' ||
-      (isMap(written) && textIn(written, 'type') === 'tmpfs')
-    )
-      continue
+    const isTmpfs = isMap(written) && textIn(written, 'type') === 'tmpfs'
+    if (!/^[0-9a-f]{64}$/.test(source) || sourceOf(written) !== '' || isTmpfs) continue
     const { on } = context.propose({
       key: 'volumes',
       idSuffix: `volumes.${target}`,
@@ -53,11 +47,8 @@ export function keepAnonymousData(context: RuleContext): void {
     })
     if (!on) continue
     const key = uniqueName(stack.root, 'volumes', `${service}_${nameFromPath(target)}`)
-    setKey(
-      ensureMap(stack.root, 'volumes'),
-      key,
-      mapping({ external: plainScalar('true'), name: quoted(source) }),
-    )
+    const volume = mapping({ external: plainScalar('true'), name: quoted(source) })
+    setKey(ensureMap(stack.root, 'volumes'), key, volume)
     mounts.items = [...mounts.items.filter((item) => item !== written), plainScalar(`${key}:${target}`)]
     setKey(node, 'volumes', mounts)
   }
