@@ -104,7 +104,8 @@ describe.skipIf(!canStartLab)('the port relay', () => {
   })
 
   it('is removed with its last port, even without pruning', async () => {
-    const files = [{ path: 'compose.yaml', text: fileWith(''), encoding: 'utf8' as const }]
+    const text = `${fileWith('')}networks: { default: { attachable: true } }\n`
+    const files = [{ path: 'compose.yaml', text, encoding: 'utf8' as const }]
     const source = { files, compose: ['compose.yaml'], env: {}, profiles: [] }
     const { id, findings } = await swarmdeck.app.handlers.stacks.plan(
       { ...request(), source },
