@@ -42,6 +42,7 @@ async function setUp() {
     metrics: null,
     state: broken,
     failures: (): Failure[] => [],
+    operations: () => [],
   }
   const findSnapshot = () => ({ ...cluster, health: clusterHealth(cluster.state) })
   const [store, mutes] = [createAlertStore(database), createMuteStore(database)]
