@@ -109,6 +109,8 @@ describe.skipIf(!hasLab || !hasTraefik)('an app behind Traefik, on the lab', () 
     )
     // The DNS record is added after the app is deployed.
     labInput(`${addressOfNode(1)} ${nowhere}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
+    // Go programs, such as Pebble, cache that file for five seconds.
+    await pause(5000)
     const retried = await lab.runToEnd({ kind: 'app.settings', app: 'shop', asksCertificates: true })
     expect(retried).toMatchObject({ state: 'converged', detail: 'No tasks were restarted' })
     await waitFor(async () => expect((await visit(nowhere)).certificate).toMatchObject({ staging: false }))
