@@ -288,6 +288,29 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
     { '.env': 'A=1\n' },
     { COMPOSE_DISABLE_ENV_FILE: 'true' },
   ),
+  'names start with x-': {
+    files: {
+      'compose.yaml': app(
+        'depends_on: [x-ui]',
+        `  x-ui: {image: ui:1, restart: "no", mem_limit: 64m, volumes: ["x-data:/data"]}
+volumes: {x-data: {}}`,
+      ),
+    },
+  },
+  'extensions are nested': single(
+    `healthcheck: {test: a, x-why: slow}, deploy: {x-team: a, resources: {limits: {memory: 64m, x-why: b}}},
+    ports: [{target: 80, published: 8080, x-name: web}]`,
+  ),
+  'a build secret has a target': {
+    files: {
+      'compose.yaml': web(
+        'build: {context: ., secrets: [{source: a, target: /run/secrets/b}, c]}',
+        'secrets: {a: {file: a.txt}, c: {file: a.txt}}',
+      ),
+      Dockerfile: 'FROM scratch\n',
+      'a.txt': 'a',
+    },
+  },
   'docker-compose.yml wins over docker-compose.yaml': {
     files: { 'docker-compose.yml': app('user: yml'), 'docker-compose.yaml': app('user: yaml') },
   },

@@ -16,6 +16,7 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** Sections whose keys the user chooses, and in which an empty value matters. */
 const FREE_FORM = /\.(environment|labels|sysctls|options|driver_opts|args)\./
+const NAMED = /^(services|networks|volumes|secrets|configs)$|\.depends_on$/
 const MEANINGFUL_ZERO = /\.(replicas|parallelism|stop_grace_period|soft|hard|mode)$/
 const DURATION = /\.(stop_grace_period|interval|timeout|start_period|start_interval|delay|monitor|window)$/
 
@@ -23,7 +24,7 @@ function flatten(value: unknown, path: string, result: Settings = new Map()): Se
   if (value === undefined || value === null) return result
   if (typeof value === 'object' && !Array.isArray(value)) {
     for (const [key, each] of Object.entries(value))
-      if (!key.startsWith('x-') || FREE_FORM.test(`${path}.`))
+      if (!key.startsWith('x-') || FREE_FORM.test(`${path}.`) || NAMED.test(path))
         flatten(each, path ? `${path}.${key}` : key, result)
     return result
   }
@@ -160,7 +161,7 @@ function addComposeService(name: string, model: Fields, result: Settings): void 
   // An empty entrypoint replaces the image's, but the Engine treats an empty command like none.
   if (JSON.stringify(service['entrypoint']) === '[]') fill('entrypoint', [''])
   const secretIds = listOf(getPath(build, 'secrets')).map((use) =>
-    posix.basename(textOf(getPath(use, 'target'))),
+    textOf(getPath(use, 'target') ?? getPath(use, 'source')),
   )
   fill('build', build && { ...recordOf(build), secrets: toSet(secretIds) })
 }

@@ -1,6 +1,6 @@
 // Translates a Compose project into a stack file, and lists each change. The project is resolved first, so that each
 // rule handles one difference between Compose and Swarm, on one definition. Has no side effects.
-import { isMap, YAMLMap, type Pair } from 'yaml'
+import { isMap, YAMLMap } from 'yaml'
 import { TRANSLATOR_VERSION } from '../../../../shared/compose/projectRecord.ts'
 import type { Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { keyOf, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
@@ -29,7 +29,7 @@ import { mayBeSetupService, proposeRestartPolicy } from './service/setupServices
 import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
-import { unquoteValues } from './service/values.ts'
+import { normalizeValues } from './service/values.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptNetwork, keepNetworksAttachable } from './topLevel/networks.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
@@ -100,7 +100,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     mounted: new Map(),
   }
   const top = createRuleContext(stack, { path: '', service: null, node: stack.root })
-  unquoteValues(stack.root)
+  normalizeValues(stack.root)
   translateServices(top)
   translateTopLevel(top)
   addPortRelay(stack)
@@ -117,7 +117,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
 function translateServices(top: RuleContext): void {
   const { stack } = top
   const section = mapIn(top.node, 'services') ?? new YAMLMap()
-  for (const { key, value: node } of listDefinitions(section)) {
+  for (const { key, value: node } of section.items) {
     const service = keyOf(key)
     if (isMap(node))
       stack.services.set(
@@ -167,7 +167,7 @@ const topLevelRules: readonly (readonly [string, (context: RuleContext, name: st
 function translateTopLevel(top: RuleContext): void {
   dropUnsupportedKeys(top, topLevelKeySupport)
   for (const [kind, rule] of topLevelRules) {
-    for (const pair of listDefinitions(mapIn(top.node, kind))) {
+    for (const pair of mapIn(top.node, kind)?.items ?? []) {
       const { key, value } = pair
       const node = isMap(value) ? value : new YAMLMap()
       rule(
@@ -178,9 +178,6 @@ function translateTopLevel(top: RuleContext): void {
     }
   }
 }
-
-const listDefinitions = (section: YAMLMap | null): Pair[] =>
-  section?.items.filter(({ key }) => !keyOf(key).startsWith('x-')) ?? []
 
 function recordProject(top: RuleContext, variables: Record<string, string>): void {
   const { origin, isLocal, conversion, source, compose, choices, problems, notes, root, deployed } = top.stack
