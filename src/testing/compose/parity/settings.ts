@@ -16,7 +16,8 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** Sections whose keys the user chooses, and in which an empty value matters. */
 const FREE_FORM = /\.(environment|labels|sysctls|options|driver_opts|args)\./
-const NAMED = /^(services|networks|volumes|secrets|configs)$|\.depends_on$/
+/** Sections whose keys are names, so `x-ui` is not an extension there. */
+const NAME_SECTION = /^(services|networks|volumes|secrets|configs)$|\.depends_on$/
 const MEANINGFUL_ZERO = /\.(replicas|parallelism|stop_grace_period|soft|hard|mode)$/
 const DURATION = /\.(stop_grace_period|interval|timeout|start_period|start_interval|delay|monitor|window)$/
 
@@ -24,7 +25,7 @@ function flatten(value: unknown, path: string, result: Settings = new Map()): Se
   if (value === undefined || value === null) return result
   if (typeof value === 'object' && !Array.isArray(value)) {
     for (const [key, each] of Object.entries(value))
-      if (!key.startsWith('x-') || FREE_FORM.test(`${path}.`) || NAMED.test(path))
+      if (!key.startsWith('x-') || FREE_FORM.test(`${path}.`) || NAME_SECTION.test(path))
         flatten(each, path ? `${path}.${key}` : key, result)
     return result
   }

@@ -28,8 +28,8 @@ import { adaptSettings } from './service/settings.ts'
 import { mayBeSetupService, proposeRestartPolicy } from './service/setupServices.ts'
 import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
-import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
-import { normalizeValues } from './service/values.ts'
+import { dropNestedExtensions, dropUnsupportedKeys } from './service/unsupportedKeys.ts'
+import { unquoteValues } from './service/values.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptNetwork, keepNetworksAttachable } from './topLevel/networks.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
@@ -100,7 +100,8 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     mounted: new Map(),
   }
   const top = createRuleContext(stack, { path: '', service: null, node: stack.root })
-  normalizeValues(stack.root)
+  dropNestedExtensions(stack.root)
+  unquoteValues(stack.root)
   translateServices(top)
   translateTopLevel(top)
   addPortRelay(stack)

@@ -23,7 +23,7 @@ type BuildSection = Readonly<Record<string, PlainValue>>
 
 /** Keys that Swarmdeck supports, or that do not change the image. */
 const HARMLESS_KEYS =
-  /^(context|dockerfile(_inline)?|target|args|secrets|cache_(from|to)|no_cache|pull|tags|provenance|sbom|x-.*)$/
+  /^(context|dockerfile(_inline)?|target|args|secrets|cache_(from|to)|no_cache|pull|tags|provenance|sbom)$/
 
 export function buildSectionOf({ node }: RuleContext): BuildSection | null {
   if (!hasKey(node, 'build')) return null

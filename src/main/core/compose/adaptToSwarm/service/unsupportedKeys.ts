@@ -1,6 +1,7 @@
-// Removes the keys that Swarm does not support and reports the reason from keySupport.ts.
+// Removes the keys that Swarm does not support. The reasons that users see are in keySupport.ts.
+import { shapesAt } from '../../../../../shared/compose/composeKeys.ts'
 import { dropKey, keyOf } from '../../../../../shared/yaml/yamlNodes.ts'
-import type { YAMLMap } from 'yaml'
+import { isMap, isSeq, type YAMLMap } from 'yaml'
 import type { KeySupport } from '../keySupport.ts'
 import type { RuleContext } from '../ruleContext.ts'
 
@@ -29,4 +30,16 @@ export function dropUnsupportedKeys(
     })
     if (on) dropKey(node, name)
   }
+}
+
+/** Compose ignores an `x-` key in a section such as `healthcheck`, but a stack file rejects it. */
+export function dropNestedExtensions(node: unknown, path: readonly string[] = []): void {
+  if (isSeq(node)) for (const item of node.items) dropNestedExtensions(item, [...path, '[]'])
+  if (!isMap(node)) return
+  const isRejected = (key: string): boolean =>
+    key.startsWith('x-') &&
+    shapesAt([...path, key]).length === 0 &&
+    shapesAt(path).some((shape) => shape.kind === 'map' && shape.extensions === undefined)
+  node.items = node.items.filter(({ key }) => !isRejected(keyOf(key)))
+  for (const { key, value } of node.items) dropNestedExtensions(value, [...path, keyOf(key)])
 }

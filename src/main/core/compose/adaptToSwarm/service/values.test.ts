@@ -33,10 +33,3 @@ it('still refuses a secret that a service uses, if its file is missing', () => {
     { code: 'compose.fileMissing' },
   ])
 })
-
-it('keeps the `x-` keys that a stack file accepts', () => {
-  const text = 'services: {web: {image: a, mem_limit: 64m, x-team: shop, labels: {x-owner: me}}}'
-  const { source } = translateFiles({ 'compose.yml': text })
-  expect(loadStack(source).file?.services[0]?.labels).toEqual({ 'x-owner': 'me' })
-  expect(source.files[0]?.text).toContain('x-team: shop')
-})

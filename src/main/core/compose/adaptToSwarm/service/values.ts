@@ -37,13 +37,10 @@ export function adaptValues(context: RuleContext): void {
   if (used.length < servers.length) setKey(node, 'dns', list(used.map(quoted)))
 }
 
-/** Compose accepts `x-` keys at any level, and converts `retries: "3"` and `read_only: "true"`. A stack file does not. */
-export function normalizeValues(node: unknown, path: readonly string[] = []): void {
-  if (isMap(node)) {
-    node.items = node.items.filter(({ key }) => !isRejectedExtension(path, keyOf(key)))
-    for (const { key, value } of node.items) normalizeValues(value, [...path, keyOf(key)])
-  }
-  if (isSeq(node)) for (const item of node.items) normalizeValues(item, [...path, '[]'])
+/** Compose converts `retries: "3"` and `read_only: "true"`, but a stack file needs a number or boolean. */
+export function unquoteValues(node: unknown, path: readonly string[] = []): void {
+  if (isMap(node)) for (const { key, value } of node.items) unquoteValues(value, [...path, keyOf(key)])
+  if (isSeq(node)) for (const item of node.items) unquoteValues(item, [...path, '[]'])
   if (!isScalar(node)) return
   const text = textOf(node) ?? ''
   const types = shapesAt(path).flatMap((shape) => (shape.kind === 'scalar' ? shape.types : []))
@@ -55,11 +52,6 @@ export function normalizeValues(node: unknown, path: readonly string[] = []): vo
   else if (path.at(-1) === 'mode') node.value = text.replace(/^0?/, '0')
   node.type = 'PLAIN'
 }
-
-const isRejectedExtension = (path: readonly string[], key: string): boolean =>
-  key.startsWith('x-') &&
-  shapesAt([...path, key]).length === 0 &&
-  shapesAt(path).some((shape) => shape.kind === 'map' && shape.extensions === undefined)
 
 const isPlain = (value: unknown, pattern: RegExp): boolean =>
   isScalar(value) && value.type === 'PLAIN' && pattern.test(textOf(value) ?? '')
