@@ -11,7 +11,7 @@ import {
   readlinkSync,
   type Dirent,
 } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import type { HeldContext } from '../../../shared/contract/builds.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { toPosixPath } from '../../../shared/text/localPath.ts'
@@ -195,8 +195,9 @@ export async function applyIgnoreFile(
   const text = ignoreText ?? (await ignoreTextFor(dockerfilePath, (path) => readContextFile(context, path)))
   if (text === null) return context
   const ignores = readRules(text)
+  const needed = followLinks(context, dockerfilePath)
   const entries = context.entries.flatMap((entry) =>
-    ignores(entry.path) ? (entry.path === dockerfilePath ? { ...entry, isIgnored: true } : []) : entry,
+    ignores(entry.path) ? (needed.includes(entry) ? { ...entry, isIgnored: true } : []) : entry,
   )
   return createContext(entries, context.ignored + context.entries.length - entries.length)
 }
@@ -226,9 +227,21 @@ export const getSubcontext = ({ entries, ignored }: BuildContext, prefix: string
 
 const ignoreFileOf = (dockerfile: string): string => `${dockerfile}.dockerignore`
 
-/** Returns null if the path is missing or is not a regular file. */
-export async function readContextFile({ entries }: BuildContext, path: string): Promise<string | null> {
-  const found = entries.find((each) => each.path === path)
+/** Returns the entry at `path`, followed by the entries that it links to within the context. */
+function followLinks(context: BuildContext, path: string, found: ContextEntry[] = []): ContextEntry[] {
+  const entry = context.entries.find((each) => each.path === path)
+  if (entry === undefined || found.includes(entry)) return found
+  return entry.content.kind === 'link' && !posix.isAbsolute(entry.content.target)
+    ? followLinks(context, posix.join(posix.dirname(path), entry.content.target), [...found, entry])
+    : [...found, entry]
+}
+
+export const findContextFile = (context: BuildContext, path: string): ContextEntry | undefined =>
+  followLinks(context, posix.normalize(path)).find(({ content }) => content.kind === 'file')
+
+/** Returns null unless the path leads to a regular file in the context. */
+export async function readContextFile(context: BuildContext, path: string): Promise<string | null> {
+  const found = findContextFile(context, path)
   if (found?.content.kind !== 'file') return null
   const chunks: Uint8Array[] = []
   for await (const chunk of found.content.read()) chunks.push(chunk)

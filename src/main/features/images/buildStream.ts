@@ -53,6 +53,7 @@ export async function runBuild(
   build: BuildOptions,
   log: (line: string) => void,
   signal: AbortSignal,
+  isRetry = false,
 ): Promise<string> {
   const { context, dockerfile, target, args, image, labels = {}, logins, secrets, node } = build
   // Imported on first use, so that loading HTTP/2 and protobuf does not slow down startup.
@@ -61,7 +62,7 @@ export async function runBuild(
   const { ContextUpload } = await import('./session/contextUpload.ts')
   const mask = createBuildMask(build)
   const progress = new BuildProgress(log, mask)
-  const upload = new ContextUpload(build, log)
+  const upload = new ContextUpload(build, log, isRetry)
   let archive: Readable | undefined
   let session: BuildSession | null = null
   let id = ''
@@ -131,7 +132,7 @@ export async function runBuild(
     session?.close()
   }
   signal.throwIfAborted()
-  return upload.needsRetry ? runBuild(engine, build, log, signal) : id
+  return upload.needsRetry ? runBuild(engine, build, log, signal, true) : id
 }
 
 /**

@@ -1,32 +1,19 @@
 // Finds a build's Dockerfile and the images it depends on.
 import { AppError } from '../../../shared/errors.ts'
-import { decodeTextFile } from '../../core/platform/textFiles.ts'
-import type { BuildContext } from './buildContext.ts'
+import { readContextFile, type BuildContext } from './buildContext.ts'
 
-/**
- * Throws AppError `input.invalid` if the file is not in the context. Returns '' if the file is
- * a symbolic link.
- */
+/** Throws AppError `input.invalid` if the file is not in the context. */
 export async function readDockerfile(context: BuildContext, path: string): Promise<string> {
-  const normalized = path
-    .split('/')
-    .filter((part) => part !== '' && part !== '.')
-    .join('/')
-  const entry = context.entries.find((each) => each.path === normalized)
-  if (entry === undefined || entry.content.kind === 'folder') {
-    const others = context.dockerfiles
-    throw new AppError('input.invalid', `The build context has no file named ${path}.`, {
-      field: 'dockerfile',
-      hint:
-        others.length === 0
-          ? 'Add a Dockerfile to the folder.'
-          : `Choose one of these: ${others.slice(0, 5).join(', ')}.`,
-    })
-  }
-  if (entry.content.kind === 'link') return ''
-  const chunks: Uint8Array[] = []
-  for await (const chunk of entry.content.read()) chunks.push(chunk)
-  return decodeTextFile(Buffer.concat(chunks))
+  const text = await readContextFile(context, `./${path}`)
+  if (text !== null) return text
+  const others = context.dockerfiles
+  throw new AppError('input.invalid', `The build context has no file named ${path}.`, {
+    field: 'dockerfile',
+    hint:
+      others.length === 0
+        ? 'Add a Dockerfile to the folder.'
+        : `Choose one of these: ${others.slice(0, 5).join(', ')}.`,
+  })
 }
 
 /** Reads `# syntax=`, FROM and COPY --from, with ARG values expanded. Skips references to build stages. */

@@ -119,6 +119,24 @@ describe.skipIf(!hasLab)('the upload of a build context', () => {
     await expect(build(context, folder.at(''))).rejects.toThrow('Its files changed')
   })
 
+  // Before 0.12, BuildKit requests this file separately. The part `engines` has such a builder.
+  it('builds once from Git with a .dockerignore', { tags: 'core', timeout: 60_000 }, async () => {
+    const files = { Dockerfile: dockerfile('COPY . /app'), '.dockerignore': 'Dockerfile\n', page: 'one' }
+    const context = contextFromFiles(
+      Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
+    )
+    const { sh, log } = await build(context, `ignored-${Date.now()}`)
+    expect(sh('ls -A')).toBe('.dockerignore\npage')
+    expect(log.filter((line) => line.startsWith('Sent '))).toHaveLength(1)
+  })
+
+  it('follows a Dockerfile that is a link to an ignored file', async () => {
+    const folder = createFolder({ 'Dockerfile.prod': dockerfile('COPY . /app'), '.dockerignore': 'Dock*\n' })
+    rmSync(folder.at('Dockerfile'))
+    symlinkSync('Dockerfile.prod', folder.at('Dockerfile'))
+    expect((await folder.build()).sh('ls -A')).toBe('.dockerignore')
+  })
+
   it('gives a changed file from Git a newer timestamp, also after another client’s build', async () => {
     const key = `uploaded-${Date.now()}`
     const toContext = (page: string) =>

@@ -5,7 +5,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { isCopiedBy } from '../../../core/compose/dockerfileStages.ts'
 import { createFileEntry, type TarEntry } from '../../../core/docker/tar.ts'
-import type { BuildContext } from '../buildContext.ts'
+import { findContextFile, type BuildContext } from '../buildContext.ts'
 import { getChecksum, readChecked } from '../contextChecksums.ts'
 import { syncFiles, type SyncSource } from './fileSync.ts'
 import type { GrpcMethod } from './grpcServer.ts'
@@ -44,8 +44,11 @@ export class ContextUpload {
   needsRetry = false
   readonly #options: UploadOptions
   readonly #log: (line: string) => void
+  readonly #isRetry: boolean
 
-  constructor(options: UploadOptions, log: (line: string) => void) {
+  /** A retry reuses no times, so it never needs another retry. */
+  constructor(options: UploadOptions, log: (line: string) => void, isRetry = false) {
+    this.#isRetry = isRetry
     this.sharedKey = hash('sha256', `swarmdeck:${options.cacheKey}`)
     this.#options = options
     this.#log = log
@@ -53,25 +56,27 @@ export class ContextUpload {
 
   readonly serve: GrpcMethod = async (call) => {
     const { context, dockerfile } = this.#options
+    const timeOf = async (entry: TarEntry) => BigInt(await getChecksum(entry))
+    const sendSmall = async (entries: readonly TarEntry[]) =>
+      (await syncFiles(call, { entries, timeOf, read: readChecked })) ? 'ok' : 'internal'
     try {
       if (call.metadata('dir-name')[0] === 'context') {
         // BuildKit encodes paths that are not ASCII in an ambiguous way. Sending more than it needs is harmless.
         const sources = call.metadata('followpaths-encoded').length > 0 ? [] : call.metadata('followpaths')
-        const entries = context.entries.filter(({ isIgnored }) => isIgnored !== true)
-        return (await this.#sendContext((source) => syncFiles(call, source), selectEntries(entries, sources)))
-          ? 'ok'
-          : 'internal'
+        const visible = context.entries.filter(({ isIgnored }) => isIgnored !== true)
+        const entries = selectEntries(visible, sources)
+        // Before 0.12, BuildKit first requests this file alone, and stores it apart from the context.
+        if (sources.join() === '.dockerignore') return await sendSmall(entries)
+        return (await this.#sendContext((source) => syncFiles(call, source), entries)) ? 'ok' : 'internal'
       }
       if (call.metadata('dir-name')[0] !== 'dockerfile') return 'notFound'
       const name = posix.basename(dockerfile)
-      const entries = [
-        ...context.entries.flatMap((entry) => (entry.path === dockerfile ? { ...entry, path: name } : [])),
+      const file = findContextFile(context, dockerfile)
+      return await sendSmall([
+        ...(file ? [{ ...file, path: name }] : []),
         // The context is already filtered. This file keeps BuildKit from applying .dockerignore again.
         createFileEntry(`${name}.dockerignore`, Buffer.from('#\n')),
-      ]
-      return (await syncFiles(call, { entries, timeOf: async () => 0n, read: readChecked }))
-        ? 'ok'
-        : 'internal'
+      ])
     } catch (error) {
       this.error ??= error
       return 'internal'
@@ -83,7 +88,8 @@ export class ContextUpload {
     entries: readonly TarEntry[],
   ): Promise<boolean> {
     const key = `${this.#options.node}:${this.sharedKey}`
-    const [earlier, times, reused] = [sentTimes.get(key), new Map<string, number>(), new Set<TarEntry>()]
+    const earlier = this.#isRetry ? undefined : sentTimes.get(key)
+    const [times, reused] = [new Map<string, number>(), new Set<TarEntry>()]
     sentTimes.delete(key)
     const nowMs = Date.now()
     const requested: TarEntry[] = []

@@ -17,6 +17,7 @@ import {
   contextFromFiles,
   contextFromFolder,
   getSubcontext,
+  readContextFile,
   readDockerfile,
   withFile,
   type BuildContext,
@@ -80,9 +81,12 @@ const createReader =
     const path = isLowercase ? lowercase : requested
     const ignoreText = build.inline === undefined ? await readText(`${requested}.dockerignore`) : undefined
     const isOutside = path.startsWith('../') || isAbsoluteLocalPath(path)
-    const dockerfile = build.inline !== undefined || isOutside ? ADDED_DOCKERFILE : path
+    let dockerfile = build.inline !== undefined || isOutside ? ADDED_DOCKERFILE : path
     let context = await files.readFolder(build.context, dockerfile, ignoreText)
     if (context === null) throw notFoundError(`build context ${build.context}`)
+    // A link can lead to a file that is ignored, or outside of the context.
+    if ((await readContextFile(context, dockerfile)) === null && (await readText(path)) !== undefined)
+      dockerfile = ADDED_DOCKERFILE
     if (dockerfile === ADDED_DOCKERFILE) {
       const text = build.inline ?? (await readText(path))
       if (text === undefined) throw notFoundError(`Dockerfile ${path}`)

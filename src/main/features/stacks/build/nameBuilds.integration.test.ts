@@ -1,10 +1,11 @@
-import { chmodSync } from 'node:fs'
+import { chmodSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { createProjectFolder, type Files } from '../../../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
+import { readDockerfile } from '../../images/index.ts'
 import { readRepository } from '../files/readRepository.ts'
 import { readStackFolder } from '../files/readStackFolder.ts'
 import { translateProject } from '../files/translateProject.ts'
@@ -214,3 +215,24 @@ secrets: { a: { file: a.txt }, b: { environment: B }, c: { environment: C } }`
   expect(JSON.stringify(fromGit.files)).not.toContain('value-')
   expect(fromGit.env).toEqual({ B: 'value-b', C: 'value-c' })
 })
+
+test.for(['docker/prod', '../prod'])(
+  'follows a Dockerfile that links to %s',
+  { tags: 'posix' },
+  async (target) => {
+    const { 'web/Dockerfile': _, ...others } = files
+    const project = { ...others, [`web/${target}`]: 'FROM prod', 'web/.dockerignore': 'docker' }
+    const { folder } = createProjectFolder('shop', project)
+    symlinkSync(target, join(folder, 'web/Dockerfile'))
+    const source = translate(await readStackFolder(folder, signal))
+    const texts = await withContexts({ source, kind: 'folder', git }, signal, (read) =>
+      Promise.all(
+        [...loadStack(source).builds.values()].map(async (build) => {
+          const { context, dockerfile } = await read(build)
+          return readDockerfile(context, dockerfile)
+        }),
+      ),
+    )
+    expect(texts).toEqual(['FROM prod'])
+  },
+)
