@@ -371,6 +371,14 @@ const steps: readonly string[] = [
   `,
   // Each start looks for interrupted actions.
   `CREATE INDEX IF NOT EXISTS audit_running ON audit (id) WHERE outcome = 'running';`,
+  // Version 0.3 stored its default `withRegistryAuth: false` in every rule, and ignored it. That value now keeps a
+  // service's credentials, which may have expired.
+  `
+  UPDATE automation_rules SET document = json_set(document, '$.actions', (
+    SELECT json_group_array(json(iif(value ->> 'withRegistryAuth', value, json_remove(value, '$.withRegistryAuth'))))
+    FROM json_each(document, '$.actions')
+  )) WHERE instr(document, '"withRegistryAuth":false') AND json_valid(document);
+  `,
 ]
 
 /** The version this release writes. */
