@@ -174,3 +174,32 @@ test.each([
     ['jobs:2', edit ? 'app' : undefined],
   ])
 })
+
+test.each([
+  ['version 0.3', ''],
+  ['version 0.4, after an update that kept the edits', `  translator: "${TRANSLATOR_VERSION}"\n`],
+])('the env file follows the commits, although %s names a generated copy', async (_, translator) => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const location = { url: repository.url, ref: '', path: '' }
+  const service = 'services:\n  web:\n    image: web:1\n'
+  repository.commit('Start', {
+    'compose.yaml': `${service}    env_file: app.env\n`,
+    'app.env': 'TITLE="News"\n',
+  })
+  const { source: committed } = await readRepository(location, git, signal)
+  const edited = `${service}    user: app\n    env_file: app.swarm.env\nx-swarmdeck:\n  origin: "git"\n${translator}`
+  const deployed = withText(committed, () => edited)
+  deployed.files.push({ path: 'app.swarm.env', text: 'TITLE=News\n', encoding: 'utf8' })
+  repository.commit('Change', { 'app.env': 'TITLE="Sports"\n' })
+  const translate = (each: GitSource): GitSource => ({
+    ...each,
+    ...translateProject(each, { stack: 'shop', deployed }).source,
+  })
+  const options = { stack: 'shop', variables: {}, git, signal, translate, mayDiffer: async () => false }
+
+  const { source, conflicts } = await fetchNewestFiles(deployed, location, { ...options, choices: 'ours' })
+
+  expect(conflicts.map(({ key }) => key)).not.toContain('services.web.env_file')
+  expect(loadStack(source).file?.services).toMatchObject([{ user: 'app', environment: { TITLE: 'Sports' } }])
+})

@@ -1,10 +1,19 @@
 // Prepares a project's translated files for a merge, so that what the translation wrote never counts as an edit.
-import type { YAMLMap } from 'yaml'
+import { isScalar, isSeq, type YAMLMap } from 'yaml'
 import { PROJECT_KEY, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf, stableStringify } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { dropKey, hasKey, keyOf, mapIn, pairOf, textIn } from '../../../../shared/yaml/yamlNodes.ts'
+import {
+  dropKey,
+  hasKey,
+  keyOf,
+  mapIn,
+  pairOf,
+  textIn,
+  textsOf,
+  valueOf,
+} from '../../../../shared/yaml/yamlNodes.ts'
 import { variablesOf } from '../../../core/compose/load/loadFiles.ts'
 import { formatProject } from '../../../core/compose/resolve/formatProject.ts'
 import { ProjectFiles } from '../../../core/compose/resolve/projectReader.ts'
@@ -36,7 +45,9 @@ export function alignTranslations({ ours: deployed, base, theirs }: Sides, compo
   const unclear = new Map<string, readonly string[]>()
   if (deployedRecord === null || record === null) return { ours: deployed, base, unclear }
   const isSameTranslator = deployedRecord.translator === record.translator
-  const ours = isSameTranslator ? deployed : toOneFile(deployed)
+  const ours = editComposeFiles(isSameTranslator ? deployed : toOneFile(deployed), (root, path) =>
+    dropOutdatedEnvCopies(root, parse(base ?? theirs, path)),
+  )
   if (base === null) return { ours, base, unclear }
   const recordRoot = mapIn(parse(theirs, theirs.compose[0] ?? ''), PROJECT_KEY)
   // Users may edit the record's `builds`. Its other fields are generated, so take them from the new translation.
@@ -101,6 +112,19 @@ function toOneFile(source: StackSource): StackSource {
     ...source,
     compose: [first.path],
     files: [{ path: first.path, text, encoding: 'utf8' }, ...others],
+  }
+}
+
+/** Version 0.3 replaced an env file that has quotes with a copy, such as `app.swarm.env`. No commit updates that copy. */
+function dropOutdatedEnvCopies(root: YAMLMap, translated: YAMLMap | null): void {
+  const toStem = (path: string) => path.replace(/(\.swarm\d*)?\.env$/, '')
+  for (const { key } of mapIn(root, 'services')?.items ?? []) {
+    const own = valueOf(mapIn(root, 'services', keyOf(key)), 'env_file')
+    const paths = textsOf(valueOf(mapIn(translated, 'services', keyOf(key)), 'env_file'))
+    for (const item of isSeq(own) ? own.items : [own]) {
+      if (!isScalar(item) || !/\.swarm\d*\.env$/.test(String(item.value))) continue
+      item.value = paths.find((path) => toStem(path) === toStem(String(item.value))) ?? item.value
+    }
   }
 }
 
