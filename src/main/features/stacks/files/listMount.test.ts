@@ -1,8 +1,10 @@
 // Reads the mounted folders of a project in a real Git checkout.
+import { symlinkSync } from 'node:fs'
+import { join, parse } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { writeFiles, type Files } from '../../../../testing/stacks/projectFolder.ts'
+import { createProjectFolder, writeFiles, type Files } from '../../../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
-import { readStackFolder } from './readStackFolder.ts'
+import { readComposeFiles, readStackFolder } from './readStackFolder.ts'
 
 const many = (folder: string, count: number): Files =>
   Object.fromEntries(Array.from({ length: count }, (_, index) => [`${folder}/${index}.txt`, 'text']))
@@ -79,4 +81,17 @@ test('follows a link only inside the project', { tags: ['git', 'posix'] }, async
     { path: 'site/assets/logo.svg', text: 'logo' },
   ])
   expect(listings['site']?.skippedLinks.toSorted()).toEqual(['site/loop', 'site/outside'])
+})
+
+test('follows no link out of the project, although `up` may read any path', { tags: 'posix' }, async () => {
+  const { folder } = createProjectFolder('shop', {
+    ...compose('image: web', './site:/www:ro'),
+    'site/index.html': 'page',
+    '../.ssh/id_ed25519': 'key',
+  })
+  symlinkSync('../../.ssh', join(folder, 'site/keys'))
+  const { signal } = new AbortController()
+  const { files, listings } = await readComposeFiles(folder, ['compose.yaml'], signal, parse(folder).root)
+  expect(files.map(({ path }) => path)).toEqual(['compose.yaml', 'site/index.html'])
+  expect(listings?.['site']?.skippedLinks).toEqual(['site/keys'])
 })

@@ -98,6 +98,7 @@ it.each<[string, string, Options?]>([
     { dockerfile: 'FROM web\nHEALTHCHECK CMD true' },
   ],
   ['a writable mount', `${SITE}, volumes: ["data:/data"]`],
+  ['a writable mount', `${SITE}, volumes: ["/srv/uploads:/uploads"]`],
   [
     'a port on its node',
     `image: web, ${CHECK}, ports: [{ target: 80, published: 80, mode: host }]`,
