@@ -23,7 +23,7 @@ export function suggestVolumeName(name: string): string {
 }
 
 /** Nodes that mount the same share have one location. */
-const listLocations = ({ on }: Volume): string[] => [
+const listLocations = ({ on }: Pick<Volume, 'on'>): string[] => [
   ...new Set(on.map(({ nodeId, driver, options }) => shareOf(driver, options) ?? nodeId)),
 ]
 
@@ -32,7 +32,10 @@ function suggestFolder({ volume, profile }: MigrationContext): string {
   if (profile === null) return ''
   const root = `${shareOf('local', shareOptions(profile.share))?.replace(/\/$/, '')}/`
   const declared = volume.services.flatMap(({ options }) => shareOf('local', options) ?? [])
-  const [current = ''] = [...listLocations(volume), ...declared]
+  const [current = ''] = [
+    ...listLocations({ on: volume.on.filter(({ isOld }) => isOld !== true) }),
+    ...declared,
+  ]
   return `${current}/`.startsWith(root) ? current.slice(root.length) : volume.name
 }
 
@@ -41,13 +44,17 @@ const listUnpinnable = ({ volume, profile, services }: MigrationContext): Servic
 
 export function suggestMigration(context: MigrationContext) {
   const { volume, image } = context
+  const { on, liveNodes = [] } = volume
+  const sources = liveNodes.length > 0 ? liveNodes : on.map(({ nodeId }) => nodeId)
+  const live = on.filter(({ nodeId }) => sources.includes(nodeId))
+  const hasOneSource = live.length === sources.length && listLocations({ on: live }).length === 1
   return {
     name: suggestVolumeName(volume.name),
     folder: suggestFolder(context),
     mayCreate: true,
     allowOverlap: false,
-    copy: volume.on.length > 0,
-    copyFrom: volume.on[0]?.nodeId ?? null,
+    copy: sources.length > 0,
+    copyFrom: hasOneSource ? (live[0]?.nodeId ?? null) : null,
     image,
     stopFirst: true,
     unpin: listUnpinnable(context).flatMap((each) => (findUnpinRisk(each) === undefined ? each.name : [])),

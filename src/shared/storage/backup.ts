@@ -1,5 +1,6 @@
 // Backups of volumes and databases, stored off the node.
 import { z } from 'zod'
+import type { Volume } from '../model/data/volume.ts'
 import { reference } from '../model/reference.ts'
 import { isHostPath, isWithin } from './hostPaths.ts'
 
@@ -17,6 +18,14 @@ export const dataSource = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('database'), service: reference }),
 ])
 export type DataSource = z.infer<typeof dataSource>
+
+/** Returns a backup source for each live copy, also if it is unreachable. Without one, returns all copies. */
+export const sourcesOf = ({ name, on, liveNodes = [] }: Volume): DataSource[] =>
+  (liveNodes.length > 0 ? liveNodes : on.map(({ nodeId }) => nodeId)).map((id) => ({
+    kind: 'volume',
+    volume: name,
+    node: on.find(({ nodeId }) => nodeId === id)?.hostname ?? id,
+  }))
 
 /** A volume or database in the cluster that can be backed up. */
 export const clusterData = z.object({

@@ -82,6 +82,8 @@ export const dataWithBackups = clusterData.extend({
   ]),
   /** True if the data is out of date only because its backup is old and has no schedule. */
   isUnscheduled: z.boolean().optional(),
+  /** True if the data is unused because its services have their current data on another node. */
+  isOld: z.boolean().optional(),
   /** True if the data has no backup yet, and a rule will back it up on its next run. */
   isScheduled: z.boolean().optional(),
   /** Explains the problem in one or two sentences. Null if there is no problem. */

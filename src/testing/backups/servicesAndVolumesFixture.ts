@@ -20,6 +20,22 @@ import { noDataFacts, type DataFacts } from '../../main/core/state/health/dataFa
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
+export const STOPPED = { mode: { kind: 'replicated', replicas: 0 }, running: 0, desired: 0 } as const
+export const pinnedTo = (hostname: string) => ({ constraints: [`node.hostname==${hostname}`] })
+
+/** Records a move that took place after the sample services were created. */
+export const movedData = (name: string, data: string, from: string, to: string): DataFacts => ({
+  ...noDataFacts,
+  moves: [
+    {
+      at: '2100-01-01T00:00:00Z',
+      services: [name],
+      source: { volume: data, reference: from },
+      target: { volume: data, reference: to },
+    },
+  ],
+})
+
 /** @param mounts Docker API mount objects, or strings such as `data:/data`, `/srv:/docs:ro` and `:/anonymous` */
 export function service(
   name: string,
@@ -120,7 +136,7 @@ export function inventory(
       const error = errorOf(hostname)?.toData() ?? null
       return { nodeId: id, hostname, state: error === null ? 'read' : 'failed', error }
     }),
-    volumes: classifyVolumes(all, state, found),
+    volumes: classifyVolumes(all, state, found, readable),
     mounts: services.flatMap(({ raw }) => parseOtherMounts(raw)),
   }
 }

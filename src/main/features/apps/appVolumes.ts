@@ -53,7 +53,9 @@ export async function findVolumes(
       const isShared = !LOCAL_VOLUME_KINDS.has(volumeKind(volume.driver, volume.options))
       const isMounted = usage.services.some((each) => each.name === app && each.target === path)
       const noCopy = !isMounted && (await tools.checkNewMount({ ...volume, service: app }, signal)).noCopy
-      return { path, volume, noCopy, places: isShared ? null : usage.instances.map(({ node }) => node) }
+      const live = usage.liveNodes.flatMap((id) => state.nodes.get(id) ?? [])
+      const places = live.length > 0 ? live : usage.instances.map(({ node }) => node)
+      return { path, volume, noCopy, places: isShared ? null : places }
     }),
   )
   const nodesByLocalVolume = found.flatMap(({ places }) => (places === null ? [] : [places]))

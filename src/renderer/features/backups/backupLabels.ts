@@ -5,7 +5,6 @@ import type {
   BackupSummary,
   DestinationState,
 } from '../../../shared/storage/backupOverview.ts'
-import type { Volume } from '../../../shared/model/data/volume.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 
@@ -23,14 +22,22 @@ const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
 }
 const OTHER_SWARM: LabeledStatus = { status: 'idle', word: 'Other swarm' }
 const SCHEDULED: LabeledStatus = { status: 'idle', word: 'Scheduled' }
+const OLD_COPY: LabeledStatus = { status: 'idle', word: 'Old copy' }
 export const getDataStatus = ({
   state,
   cluster,
   isScheduled,
-}: Pick<DataWithBackups, 'state' | 'cluster' | 'isScheduled'>): LabeledStatus =>
-  cluster !== null ? OTHER_SWARM : isScheduled === true ? SCHEDULED : states[state]
+  isOld,
+}: Pick<DataWithBackups, 'state' | 'cluster' | 'isScheduled' | 'isOld'>): LabeledStatus =>
+  cluster !== null
+    ? OTHER_SWARM
+    : isScheduled === true
+      ? SCHEDULED
+      : isOld === true
+        ? OLD_COPY
+        : states[state]
 /** The status labels in sort order, most urgent first. */
-export const stateOrder = [...Object.values(states), SCHEDULED, OTHER_SWARM].map(({ word }) => word)
+export const stateOrder = [...Object.values(states), SCHEDULED, OLD_COPY, OTHER_SWARM].map(({ word }) => word)
 
 /** Returns null for an untested backup with no known problems. */
 export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
@@ -94,10 +101,6 @@ export function formatLocation(
     return `${[place.bucket, place.folder].filter(Boolean).join('/')} at ${place.url.replace(/^https?:\/\//, '')}`
   return place.endpoint.kind === 'ssh' ? `${place.path} on ${place.endpoint.user}@${place.endpoint.host}` : ''
 }
-
-/** Returns one backup source for each node that has the volume. */
-export const sourcesOf = ({ name, on }: Volume): DataSource[] =>
-  on.map(({ hostname }) => ({ kind: 'volume', volume: name, node: hostname }))
 
 export const sourceName = (source: DataSource): string =>
   source.kind === 'volume' ? source.volume : source.service

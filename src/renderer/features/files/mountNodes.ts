@@ -1,5 +1,5 @@
 // Decides on which nodes to look for the files of a mount. Each list starts with the likeliest node.
-import type { NodeVolume, Volume } from '../../../shared/model/data/volume.ts'
+import type { Volume } from '../../../shared/model/data/volume.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
@@ -23,14 +23,12 @@ export function findHostFolderNodes(
 }
 
 export function findVolumeNodes(
-  { on, kind }: Pick<Volume, 'on' | 'kind'>,
+  { on, kind, liveNodes = [] }: Pick<Volume, 'on' | 'kind' | 'liveNodes'>,
   nodes: readonly SwarmNode[],
 ): string[] {
   // Any node can mount a share that only a service defines.
   if (on.length === 0 && (kind === 'nfs' || kind === 'cifs')) return getReadyIds(nodes)
-  const rank = ({ users }: NodeVolume): number =>
-    users.some(({ running }) => running) ? 0 : users.length > 0 ? 1 : 2
-  return on.toSorted((a, b) => rank(a) - rank(b)).map(({ nodeId }) => nodeId)
+  return [...new Set([...liveNodes, ...on.map(({ nodeId }) => nodeId)])]
 }
 
 const getReadyIds = (nodes: readonly SwarmNode[]): string[] =>

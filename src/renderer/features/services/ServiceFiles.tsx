@@ -68,9 +68,12 @@ export function ServiceFiles({ service, tasks }: ServiceFilesProps) {
     )
   const findNodes = () => {
     if (isBind) return findHostFolderNodes(taskNodes, nodes, service.constraints)
-    if (lastNode === undefined && volumes.reading?.ended !== true && volumes.error === null) return null
+    // The remaining tasks of a stopped service may be on the node of an old copy.
+    const isRunning = tasks.some(({ phase }) => phase === 'running')
+    if (!isRunning && volumes.reading?.ended !== true && volumes.error === null) return null
     const volume = volumes.reading?.volumes.find(({ name }) => name === source)
-    return [...taskNodes, ...(volume === undefined ? [] : findVolumeNodes(volume, nodes))]
+    const volumeNodes = volume === undefined ? [] : findVolumeNodes(volume, nodes)
+    return isRunning ? [...taskNodes, ...volumeNodes] : [...volumeNodes, ...taskNodes]
   }
   return (
     <MountFiles

@@ -12,6 +12,7 @@ import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { shareProfilesQuery, testImageQuery } from './shareQueries.ts'
+import { formatCopy } from './volumeLabels.ts'
 import classes from './Storage.module.css'
 import { INVALID_FOLDER } from '../../../shared/storage/shareFolder.ts'
 
@@ -99,14 +100,15 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
             error={refusal?.field === 'copy' ? refusal.message : undefined}
             {...form.checkbox('copy')}
             checked={willCopy}
-            disabled={volume.on.length === 0 || isInPlace}
+            disabled={!suggested.copy || isInPlace}
           />
           {willCopy && (
             <>
               {needsSourceNode && (
                 <Select
                   label="Copy from node"
-                  data={volume.on.map(({ nodeId, hostname }) => ({ value: nodeId, label: hostname }))}
+                  placeholder="Choose a node"
+                  data={volume.on.map((each) => ({ value: each.nodeId, label: formatCopy(each) }))}
                   {...form.field('copyFrom')}
                 />
               )}

@@ -18,7 +18,7 @@ import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { sourcesOf } from '../backups/backupLabels.ts'
+import { sourcesOf } from '../../../shared/storage/backup.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
@@ -37,6 +37,7 @@ import {
   type ScanState,
   volumeStatus,
   describeVolumeProblem,
+  formatCopy,
 } from './volumeLabels.ts'
 import { useStackScope, useStacksBlock } from '../../api/useStackScope.ts'
 import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
@@ -204,7 +205,7 @@ function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {
 }
 
 const formatNodes = (on: Volume['on']): string =>
-  on.length <= 2 ? on.map(({ hostname }) => hostname).join(', ') : `${on.length} nodes`
+  on.length <= 2 ? on.map(formatCopy).join(', ') : `${on.length} nodes`
 
 const spaceColumn: Column<Volume> = {
   id: 'space',

@@ -15,13 +15,20 @@ export function VolumeFiles({ volume, isComplete }: VolumeFilesProps) {
   const connectionId = useConnectionId()
   const nodes = useClusterSelect((state) => state.nodes)
   const isInUse = on.some(({ users }) => users.some(({ running }) => running))
+  const old = on.flatMap(({ isOld, hostname }) => (isOld ? hostname : []))
   return (
     <MountFiles
       name={name}
       pageUrl={address.volumeFiles(connectionId, name)}
       locate={(node) => ({ kind: 'volume', volume: name, node })}
       nodeIds={isComplete || isInUse ? findVolumeNodes(volume, nodes) : null}
-      nodeHint={kind === 'local' ? 'Each node has its own copy of this volume.' : undefined}
+      nodeHint={
+        old.length > 0
+          ? `Old copy: ${old.join(', ')}`
+          : kind === 'local'
+            ? 'Each node has its own copy of this volume.'
+            : undefined
+      }
     />
   )
 }

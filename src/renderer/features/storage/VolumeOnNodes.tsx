@@ -8,7 +8,7 @@ import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/table/SimpleTable.tsx'
-import { formatDifferences, formatFreeSpace } from './volumeLabels.ts'
+import { formatCopy, formatDifferences, formatFreeSpace } from './volumeLabels.ts'
 import classes from './Storage.module.css'
 
 export interface VolumeOnNodesProps {
@@ -62,7 +62,7 @@ export function VolumeOnNodes({
             label: 'Node',
             render: (each) => (
               <Link to={address.node(connectionId, each.nodeId)} className="quiet">
-                {each.hostname}
+                {formatCopy(each)}
               </Link>
             ),
           },

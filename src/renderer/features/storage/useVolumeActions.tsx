@@ -7,7 +7,7 @@ import {
   IconStack2,
   IconTrash,
 } from '@tabler/icons-react'
-import type { Volume } from '../../../shared/model/data/volume.ts'
+import { getVolumeOptions, type Volume } from '../../../shared/model/data/volume.ts'
 import { ClusterContext, useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
@@ -15,7 +15,7 @@ import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { sourcesOf } from '../backups/backupLabels.ts'
+import { sourcesOf } from '../../../shared/storage/backup.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
@@ -39,7 +39,7 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
     {
       label: 'Use in a stack…',
       icon: IconStack2,
-      run: () => addToStack({ name, options: on[0]?.options ?? services[0]?.options ?? {}, keepsName: true }),
+      run: () => addToStack({ name, options: getVolumeOptions(volume), keepsName: true }),
     },
     {
       label: 'Back up…',

@@ -1,6 +1,11 @@
 // Status and labels for volumes.
 import { isNearlyFull } from '../../../shared/model/data/networkShare.ts'
-import type { Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
+import {
+  getVolumeOptions,
+  type NodeVolume,
+  type Volume,
+  type VolumeInventory,
+} from '../../../shared/model/data/volume.ts'
 import { mountOption, shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
@@ -23,8 +28,9 @@ export function volumeStatus(volume: Volume, scan: ScanState = 'complete'): Labe
   if (drifted.length > 0) return { status: 'warn', word: 'Drifted' }
   if (on.some(({ users }) => users.some(({ running }) => running))) return { status: 'ok', word: 'In use' }
   if (scan === 'loading') return { status: 'busy', word: 'Checking' }
-  if (scan === 'partial' && on.length === 0) return { status: 'idle', word: 'Unknown' }
-  if (services.length > 0) return { status: 'idle', word: on.length === 0 ? 'Not found' : 'Mounted' }
+  if (scan === 'partial' && on.every(({ isOld }) => isOld)) return { status: 'idle', word: 'Unknown' }
+  if (services.length > 0)
+    return { status: 'idle', word: on.every(({ isOld }) => isOld) ? 'Not found' : 'Mounted' }
   return { status: 'idle', word: 'Unused' }
 }
 
@@ -46,6 +52,9 @@ export function describeVolumeProblem(volume: Volume): string | null {
   }
   return null
 }
+
+export const formatCopy = ({ hostname, isOld }: NodeVolume): string =>
+  isOld === true ? `${hostname} (old copy)` : hostname
 
 const kindLabels: Readonly<Record<string, string>> = {
   nfs: 'NFS',
@@ -70,8 +79,8 @@ export const formatDifferences = (differs: readonly string[]): string => {
 }
 
 /** Returns the address of the share, such as `10.0.0.5:/srv/data`, or null for a plain local volume. */
-export function getVolumeSource({ on, services }: Volume): string | null {
-  const options = on[0]?.options ?? services[0]?.options ?? {}
+export function getVolumeSource(volume: Volume): string | null {
+  const options = getVolumeOptions(volume)
   return shareAddress(options) ?? mountOption(options, 'addr')
 }
 

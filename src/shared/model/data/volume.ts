@@ -29,6 +29,8 @@ export const nodeVolume = z.object({
   /** Null if the caller did not request sizes, or if the node did not report the size. */
   sizeBytes: z.number().nullable(),
   users: z.array(volumeUser),
+  /** True if the services that mount the volume have their current data on another node. */
+  isOld: z.boolean().optional(),
 })
 export type NodeVolume = z.infer<typeof nodeVolume>
 
@@ -68,6 +70,11 @@ export const volume = z.object({
   /** `nfs`, `cifs`, `local`, or the name of another driver. */
   kind: z.string(),
   on: z.array(nodeVolume),
+  /**
+   * The IDs of the nodes that hold the current data, or may hold it. A node that is not in `on` is unreachable or has
+   * lost its copy. Empty if nothing uses the volume.
+   */
+  liveNodes: z.array(z.string()).optional(),
   services: z.array(volumeService),
   /** Option keys whose values differ between nodes. Can include `driver` and `password`. */
   differs: z.array(z.string()),
@@ -82,6 +89,10 @@ export const volume = z.object({
   isStale: z.boolean().optional(),
 })
 export type Volume = z.infer<typeof volume>
+
+/** The driver options of the copy that is in use, or else those in a service's spec. */
+export const getVolumeOptions = ({ on, services }: Volume): Readonly<Record<string, string>> =>
+  on.find(({ isOld }) => isOld !== true)?.options ?? services[0]?.options ?? {}
 
 export const nodeReadStatus = z.object({
   nodeId: z.string(),

@@ -178,7 +178,7 @@ export function findCurrentCopy(
 }
 
 /** The service's moves and restores after a time on the manager's clock. */
-const movesSince = (
+export const movesSince = (
   time: string,
   { name }: Service,
   { dataFacts = noDataFacts, clockAhead = 0 }: DataContext,

@@ -1,5 +1,11 @@
 import { expect, test } from 'vitest'
-import { inventory, service, volume } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import {
+  inventory,
+  movedData,
+  pinnedTo,
+  service,
+  volume,
+} from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { planBackup } from '../create/backupPlan.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'
@@ -44,6 +50,29 @@ test('reports data as missing and uses its last backup if the new backup failed 
     'missing volumes of node2',
   ])
 })
+
+test.each([
+  ['is down', 'node2', { down: 'node2' }, 'volumes of node2'],
+  ['was removed', 'gone', {}, 'pages'],
+])(
+  'refers to the last real backup, not to an old copy, if the node of the live copy %s',
+  (_, node, conditions, name) => {
+    const wiki = service('wiki', ['pages:/data'], { running: 0, ...pinnedTo(node) })
+    const dataFacts = movedData('wiki', 'pages', 'node1', node)
+    const cluster = inventory([wiki], [volume('pages', 'node1')], { ...conditions, dataFacts })
+    const plan = planBackup(cluster, { sources: [], meanwhile: 'run' })
+    expect(plan.items).toMatchObject([{ kind: 'missing', name }])
+    const { data, gaps } = findDataBackupsForDefinition({
+      plan,
+      services: [wiki.model],
+      nodes: [...cluster.state.nodes.values()],
+      written: new Set(),
+      backups: [backupOf('pages', 'node1'), backupOf('pages', node)],
+    })
+    expect(data.map(({ backup }) => backup)).toEqual([`pages@${node}`])
+    expect(gaps).toMatchObject([{ severity: 'missing', name }])
+  },
+)
 
 test('does not refer to a damaged backup, even if this run wrote it', () => {
   const cluster = inventory([service('web', ['uploads:/data'])], [volume('uploads', 'node1', ['web'])])

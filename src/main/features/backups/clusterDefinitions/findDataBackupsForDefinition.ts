@@ -91,7 +91,13 @@ export function findDataBackupsForDefinition({
     if (backup === undefined || data.some((each) => each.dataId === dataId)) continue
     const { kind, name, node, path } = backup
     const nodeId = nodeIdOf(node)
-    if (!missingItems.some((item) => item.name === name || (kind === 'volume' && item.nodeId === nodeId)))
+    if (
+      !missingItems.some(
+        (item) =>
+          (item.name === name && (item.lostOn ?? node) === node) ||
+          (kind === 'volume' && item.nodeId === nodeId),
+      )
+    )
       continue
     const users = services.filter(
       (each) => each.name === backup.service || each.data.localVolumes.includes(name),

@@ -7,7 +7,9 @@ import { describeOmissions } from './createBackups.ts'
 import {
   inventory,
   NFS_OPTIONS,
+  pinnedTo,
   service,
+  STOPPED,
   volume,
 } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { describePlan } from './previewBackup.ts'
@@ -19,6 +21,24 @@ const on = (name: string, node: string): DataSource => ({ kind: 'volume', volume
 const kinds = ({ items }: BackupPlan): string[] => items.map((item) => `${item.kind} ${nameOf(item)}`)
 const web = service('web', ['uploads:/data'])
 const uploads = volume('uploads', 'node1', ['web'])
+
+describe('the old copy of a stopped service', () => {
+  const wiki = service('wiki', ['pages:/data'], { ...STOPPED, ...pinnedTo('node2') })
+  const cluster = inventory([wiki], [volume('pages', 'node1'), volume('pages', 'node2')])
+
+  it('is not part of all data', () =>
+    expect(planBackup(cluster, allData).items).toMatchObject([{ data: { node: 'node2' } }]))
+
+  it('is marked if a backup names it', () =>
+    expect(planBackup(cluster, only(on('pages', 'node1'))).items).toMatchObject([
+      { abandoned: { code: 'engine.conflict' } },
+    ]))
+
+  it('does not fail the backup while its node is down', () =>
+    expect(
+      kinds(planBackup(inventory([wiki], [volume('pages', 'node2')], { down: 'node1' }), allData)),
+    ).toEqual(['volume pages']))
+})
 
 describe('a node that is down', () => {
   const lostTask = (name: string) => taskOf(name, 'node2', { phase: 'ended', desiredState: 'shutdown' })

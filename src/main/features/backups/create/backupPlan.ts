@@ -76,7 +76,14 @@ export type BackupItem =
   | { readonly kind: 'database'; readonly data: ClusterData; readonly service: Service }
   | VolumeItem
   /** Data that cannot be read. If `nodeId` is set, the item represents all volumes on that node. */
-  | { readonly kind: 'missing'; readonly name: string; readonly nodeId?: string; readonly error: AppError }
+  | {
+      readonly kind: 'missing'
+      readonly name: string
+      readonly nodeId?: string
+      /** The hostname of the node that had the live copy. Backups from other nodes are of old copies. */
+      readonly lostOn?: string
+      readonly error: AppError
+    }
 
 export interface BackupPlan {
   readonly items: readonly BackupItem[]
@@ -173,6 +180,7 @@ export function planBackup(
     ...(failed.length > 0
       ? failed
       : planUnmountedShares(services, context).filter((item) => !exclude.includes(nameOf(item)))),
+    ...planLostVolumes(services, context).filter((item) => !exclude.includes(nameOf(item))),
   ]).map(withOmitted)
   const containerPaths = listPaths(data.filter(({ containers }) => containers !== undefined))
   return {
@@ -411,10 +419,11 @@ function checkUnreadNodes(
 ): { readonly failed: BackupItem[]; readonly skippedNodes: string[] } {
   const failed: BackupItem[] = []
   const skippedNodes: string[] = []
+  const liveNodes = new Set(listLocalVolumes(services, context).flatMap((volume) => volume.liveNodes ?? []))
   for (const node of context.nodes) {
     if (node.error === null) continue
     const isDown = context.state.nodes.get(node.nodeId)?.state === 'down'
-    if ((isAllData && !isDown) || mayHoldData(node.nodeId, services, context))
+    if ((isAllData && !isDown) || liveNodes.has(node.nodeId))
       failed.push({
         kind: 'missing',
         name: `volumes of ${node.hostname}`,
@@ -426,27 +435,27 @@ function checkUnreadNodes(
   return { failed, skippedNodes }
 }
 
-function mayHoldData(nodeId: string, services: readonly Service[], { state, volumes }: Context): boolean {
-  const tasks = Map.groupBy(
-    [...state.tasks.values()].filter((task) => task.nodeId === nodeId),
-    ({ serviceId }) => serviceId,
+/** The local volumes and host paths of the services, apart from those that a label excludes. */
+function listLocalVolumes(services: readonly Service[], { volumes }: Context): DataVolume[] {
+  const names = new Set(services.flatMap(({ data }) => localData(data)))
+  return volumes.filter(
+    ({ name, on }) => names.has(name) && !on.some((each) => isExcluded(each) || each.class === 'shared'),
   )
-  const nodesByVolume = new Map(volumes.map((volume) => [volume.name, volume.on]))
-  return services.some(({ id, data, running, desired, withoutData }) => {
-    const local = localData(data).filter(
-      (name) => !nodesByVolume.get(name)?.some((on) => isExcluded(on) || on.class === 'shared'),
-    )
-    const nodeTasks = tasks.get(id) ?? []
-    if (local.length === 0) return false
-    if (nodeTasks.some(({ desiredState }) => desiredState === 'running')) return true
-    // Swarm moved a task off this node, but its data is still here.
-    if (withoutData.some(({ node }) => node === nodeId)) return true
-    if (running > 0 && running >= desired) return false
-    // A service that is scaled to 0 has no tasks to show where its data is. Assume that a volume is on this
-    // node if it was not found anywhere else.
-    return nodeTasks.length > 0 || local.some((name) => (nodesByVolume.get(name) ?? []).length === 0)
-  })
 }
+
+/** Reports the volumes of which only old copies remain. `checkUnreadNodes` covers the unreachable nodes. */
+const planLostVolumes = (services: readonly Service[], context: Context): BackupItem[] =>
+  listLocalVolumes(services, context).flatMap(({ name, on, liveNodes = [] }): BackupItem[] => {
+    const [nodeId] = liveNodes
+    const isUnread = context.nodes.some((node) => node.error !== null && liveNodes.includes(node.nodeId))
+    if (nodeId === undefined || isUnread || on.length === 0 || !on.every(({ isOld }) => isOld)) return []
+    const hostname = context.state.nodes.get(nodeId)?.hostname ?? nodeId
+    const message = `The current data of ${name} was on ${hostname}, but only an old copy on ${formatList(on.map((each) => each.hostname))} remains.`
+    const hint = 'Restore a backup. To use the old copy instead, pin the service to its node and start it.'
+    return [
+      { kind: 'missing', name, lostOn: hostname, error: new AppError('engine.notFound', message, { hint }) },
+    ]
+  })
 
 const planUnmountedShares = (
   services: readonly Service[],

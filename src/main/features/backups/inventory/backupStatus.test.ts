@@ -66,6 +66,20 @@ test('distinguishes missing, outdated and unrestorable backups', () => {
   expect(statusesOf([today, { ...yesterday, tested }], [])[0]?.[0]).toBe('untrusted')
 })
 
+test('labels the backups of an old copy', () => {
+  const backup = backupAt('2026-12-23T03:01:00.000Z')
+  const list = (node: string) =>
+    getBackupStatuses(
+      prod,
+      [],
+      { data: [], nodes: [], oldCopies: [{ name: backup.name, node }] },
+      [backup],
+      [],
+    )
+  expect(list(backup.node)).toMatchObject([{ state: 'unused', isOld: true }])
+  expect(list('another')[0]?.isOld).toBeUndefined()
+})
+
 const NOW = '2026-12-23T03:00:00.000Z'
 const BEFORE = '2026-12-22T03:00:00.000Z'
 const states = (backups: readonly StoredBackup[]) =>

@@ -68,7 +68,12 @@ type Status = Pick<DataWithBackups, 'state' | 'why' | 'isUnscheduled' | 'isSched
 export function getBackupStatuses(
   swarm: Swarm,
   others: readonly Swarm[],
-  { data, nodes, ended = true }: Pick<DataSnapshot, 'data' | 'nodes'> & { readonly ended?: boolean },
+  {
+    data,
+    nodes,
+    oldCopies = [],
+    ended = true,
+  }: Pick<DataSnapshot, 'data' | 'nodes' | 'oldCopies'> & { readonly ended?: boolean },
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
   state: Cluster | null = null,
@@ -148,10 +153,15 @@ export function getBackupStatuses(
               why: `${left.service} left this data on ${node}. Return the service to it, or restore this backup.`,
             }
           : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
+      const isOld =
+        isOwn &&
+        status.state === 'unused' &&
+        oldCopies.some((each) => each.name === newest.name && each.node === node)
       return [
         {
           ...origin,
           ...status,
+          ...(isOld && { isOld }),
           dataId: dataIdOfBackup(newest),
           kind,
           services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],

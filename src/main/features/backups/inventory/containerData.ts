@@ -115,7 +115,7 @@ export function classifyContainerMounts(
     )
   }
   const folders = mounts
-    .flatMap((mount) => classifyVolumes([mount], state, found))
+    .flatMap((mount) => classifyVolumes([mount], state, found, new Set(found.keys())))
     .map((folder) => ({ ...folder, on: folder.on.filter(holdsOwnData) }))
   const outers = [...known, ...listBackedPaths(folders, state)].flatMap(({ on, isCopied }) =>
     isCopied ? on : [],

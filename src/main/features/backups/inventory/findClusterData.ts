@@ -9,7 +9,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 import { isScratch } from '../../storage/index.ts'
-import { mayRunOn, type DataInstance, type DataVolume } from './hostPathData.ts'
+import type { DataInstance, DataVolume } from './hostPathData.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
@@ -18,6 +18,8 @@ export interface DataSnapshot {
   /** Unreachable nodes are listed with their error. Their volumes may be missing from `data`. */
   readonly nodes: readonly NodeReadStatus[]
   readonly data: readonly ClusterData[]
+  /** The copies that `data` omits, because their services have the current data on another node. */
+  readonly oldCopies?: ReadonlyArray<{ readonly name: string; readonly node: string }>
   readonly unsupported: readonly UnsupportedMount[]
   readonly ended: boolean
 }
@@ -109,22 +111,16 @@ function withoutDumped(volume: DataVolume, state: SwarmObjects): DataVolume {
   return { ...volume, on }
 }
 
-/** Returns one entry for each node that uses the volume, or a single entry for a network share. */
+/** Returns one entry for each live copy of the volume, or a single entry for a network share. */
 export function volumeData(volume: DataVolume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
-  const services = servicesOf(volume, state)
-  // If the service is stopped, include the volume on every node, because any of them could hold the current data.
-  const isStopped = running.length === 0 && services.length > 0
-  // A stopped service that cannot run where the volume is in use has its own data on another node.
-  const mayUse = (service: Service, { nodeId }: NodeVolume): boolean =>
-    mayRunOn(service, state.nodes.get(nodeId))
-  const elsewhere = services.filter((service) => !running.some((on) => mayUse(service, on)))
+  // The data that a running service has left has its own status. See `matchLeftData`.
+  const left = servicesOf(volume, state).flatMap(({ withoutData }) => (running.length > 0 ? withoutData : []))
   const idle = volume.on.filter(
     (each) =>
       !running.includes(each) &&
-      (isStopped ||
-        each.users.some(isStandaloneContainer) ||
-        elsewhere.some((service) => mayUse(service, each))),
+      volume.liveNodes?.includes(each.nodeId) &&
+      !left.some(({ node }) => node === each.nodeId),
   )
   return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
 }
@@ -158,10 +154,6 @@ export function describeVolume(volume: DataVolume, on: DataInstance, state: Swar
     ...(on.missingMount && findReaders(volume, on).length === 0 && { missingMount: on.missingMount }),
   }
 }
-
-/** A standalone container counts as using its volume even while stopped, because it can be restarted. */
-const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean =>
-  user.service === null && !isScratch(user)
 
 /**
  * A `filter` callback that keeps only the first volume of each network share, because a share has the same

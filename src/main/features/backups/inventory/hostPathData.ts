@@ -7,12 +7,8 @@ import {
 } from '../../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, isHostPath, bindOptions } from '../../../../shared/storage/hostPaths.ts'
 import { toResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { EngineContainer, ServiceMounts } from '../../storage/index.ts'
-import { STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
+import { mayRunOn, withLiveCopies, type EngineContainer, type ServiceMounts } from '../../storage/index.ts'
 import { mergeNestedPaths } from './nestedPaths.ts'
 import { findMissingMount } from '../../../core/state/health/missingMounts.ts'
 import type { ClusterData } from '../../../../shared/storage/backup.ts'
@@ -45,13 +41,6 @@ export type HostPathsByNode = ReadonlyMap<string, ReadonlyMap<string, HostPathIn
 
 export const findHostPath = (name: string, { driver, options }: NodeVolume): string | null =>
   isHostPath(name) ? name : boundFolderOf(driver, options)
-
-export const mayRunOn = ({ constraints }: Service, node: SwarmNode | undefined): boolean =>
-  node !== undefined &&
-  meetsConstraints(
-    node,
-    constraints.filter((each) => each !== STOPPED_CONSTRAINT),
-  )
 
 /**
  * Lists each bind mount on the nodes that run its services. For a service without running tasks, lists it on all
@@ -115,6 +104,7 @@ export function classifyVolumes(
   volumes: readonly Volume[],
   state: SwarmObjects,
   found: HostPathsByNode,
+  readNodes: ReadonlySet<string>,
 ): DataVolume[] {
   const classified = volumes.map((volume): DataVolume => {
     const on = volume.on.flatMap((instance): DataInstance[] => {
@@ -144,7 +134,7 @@ export function classifyVolumes(
     })
     return { ...volume, on }
   })
-  return mergeNestedPaths(classified, state)
+  return mergeNestedPaths(classified, state).map((each) => withLiveCopies(each, state, readNodes))
 }
 
 /** Data is disposable only if all its services say so. It is shared if one of them says so. */

@@ -69,11 +69,11 @@ export async function* readInventory(
     signal,
   )) {
     const inventory = { state, nodes, mounts: other, ended }
+    const nodeIds = new Set(nodes.flatMap((node) => (node.state === 'read' ? node.nodeId : [])))
     if (!ended) {
-      yield { ...inventory, volumes: classifyVolumes(volumes, state, new Map()) }
+      yield { ...inventory, volumes: classifyVolumes(volumes, state, new Map(), nodeIds) }
       continue
     }
-    const nodeIds = new Set(nodes.flatMap(({ nodeId, error }) => (error === null ? nodeId : [])))
     const all = [
       ...volumes,
       ...listBindMounts(groupByVolume(services.flatMap(({ binds }) => binds)), state, nodeIds),
@@ -84,7 +84,7 @@ export async function* readInventory(
       inspectNodes(all, deps, signal),
       inspectNodes(containerMounts, deps, signal),
     ])
-    const classified = classifyVolumes(all, state, found)
+    const classified = classifyVolumes(all, state, found, nodeIds)
     const folders = classifyContainerMounts(containerMounts, classified, state, foundForContainers)
     yield {
       ...inventory,
@@ -148,6 +148,9 @@ export async function* readData(
     yield {
       nodes,
       data,
+      oldCopies: volumes.flatMap(({ name, on }) =>
+        on.flatMap(({ isOld, hostname }) => (isOld ? { name, node: hostname } : [])),
+      ),
       unsupported: findUnsupported(state, volumes, mounts),
       ended,
     }

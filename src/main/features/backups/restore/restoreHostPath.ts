@@ -18,6 +18,7 @@ import {
   type PathToKeep,
   type ServiceMounts,
   type VolumeUsage,
+  withLiveNodes,
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { listWrittenPaths } from '../inventory/containerData.ts'
@@ -32,10 +33,7 @@ type Context = Pick<ActionContext, 'tools' | 'signal'> & {
  * A restore creates a missing path, so every ready node may have it. Throws unless a service mounts the path: a
  * manifest is not encrypted, so it must not be able to name any path on a node.
  */
-export function listHostPathInstances(
-  path: string,
-  { state, mounts }: Context,
-): Pick<VolumeUsage, 'instances' | 'unreachable'> {
+export function listHostPathInstances(path: string, { state, mounts }: Context): VolumeUsage {
   if (!mounts.has(path))
     throw new AppError('input.invalid', `No service mounts ${path}.`, {
       field: 'into',
@@ -44,13 +42,15 @@ export function listHostPathInstances(
   const { ready = [], other = [] } = Object.groupBy(state.nodes.values(), (node) =>
     node.state === 'ready' ? 'ready' : 'other',
   )
-  return {
+  const usage = {
+    services: mounts.get(path) ?? [],
     instances: ready.map((node) => ({ node, ...bindOptions(path), holders: [] })),
     unreachable: other.map((node) => ({
       node,
       error: new AppError('engine.conflict', `${node.hostname} is down.`),
     })),
   }
+  return withLiveNodes(path, usage, state)
 }
 
 /**

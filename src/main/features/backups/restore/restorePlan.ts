@@ -255,7 +255,6 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
       {
         volume: from,
         origin: backup.node,
-        users: all.users,
         taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
         isShared: backup.dataId?.startsWith('share:') === true,
       },

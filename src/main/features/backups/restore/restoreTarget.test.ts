@@ -52,21 +52,19 @@ describe('choosing the node for an in-place restore', () => {
   const usage = {
     volume: 'files',
     origin: 'node2',
-    users: [{ constraints: [] }],
     taskNodeIds: new Set<string>(),
   }
-  const both = { instances: [held('node2'), held('node3')], unreachable: [] }
+  const both = { instances: [held('node2'), held('node3')], unreachable: [], liveNodes: [] }
   it('uses the node where the service runs, not where the backup was made', () =>
     expect(findVolumeInUse(both, { ...usage, taskNodeIds: new Set(['id-node3']) }).node.hostname).toBe(
       'node3',
     ))
-  it('uses the placement constraint of a stopped service', () => {
-    const users = [{ constraints: ['node.hostname==node3'] }]
-    expect(findVolumeInUse(both, { ...usage, users }).node.hostname).toBe('node3')
-  })
+  it('uses the live copy of a stopped service', () =>
+    expect(findVolumeInUse({ ...both, liveNodes: ['id-node3'] }, usage).node.hostname).toBe('node3'))
   it('does not choose an outdated volume while the service runs on an unreachable node', () => {
     const unreachable = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
-    const context = { instances: [held('node2')], unreachable }
+    const context = { instances: [held('node2')], unreachable, liveNodes: ['id-node3'] }
+    expect(() => findVolumeInUse(context, usage)).toThrow('is on node3, which cannot be reached')
     expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
       expect.objectContaining({ code: 'input.invalid' }),
     )
@@ -91,8 +89,7 @@ describe('choosing the node for an in-place restore', () => {
   })
   it('treats the same host path on two nodes as different data, unless it is shared', () => {
     const instances = ['node3', 'node2'].map((name) => ({ ...held(name), ...bindOptions('/srv/app') }))
-    const find = (isShared: boolean) =>
-      findVolumeInUse({ instances, unreachable: [] }, { ...usage, isShared })
+    const find = (isShared: boolean) => findVolumeInUse({ ...both, instances }, { ...usage, isShared })
     expect([find(false).node.hostname, find(true).node.hostname]).toEqual(['node2', 'node3'])
   })
 })

@@ -1,9 +1,7 @@
 // Finds the volume and node that a backup should be restored to.
-import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { BackupManifest } from '../../../../shared/storage/backup.ts'
 import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
-import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import {
   getVolumeLocation,
@@ -62,7 +60,6 @@ interface Usage {
   readonly volume: string
   /** The hostname of the node that held the data when the backup was made. */
   readonly origin: string
-  readonly users: ReadonlyArray<Pick<Service, 'constraints'>>
   /** IDs of the nodes that are running a task of any service that uses the volume. */
   readonly taskNodeIds: ReadonlySet<string>
   /** True if a host folder is the same on every node. */
@@ -71,8 +68,8 @@ interface Usage {
 
 /** Finds the active instance of a volume, ignoring stale volumes with the same name on other nodes. */
 export function findVolumeInUse(
-  { instances, unreachable }: Pick<VolumeUsage, 'instances' | 'unreachable'>,
-  { volume, origin, users, taskNodeIds, isShared = false }: Usage,
+  { instances, unreachable, liveNodes }: Pick<VolumeUsage, 'instances' | 'unreachable' | 'liveNodes'>,
+  { volume, origin, taskNodeIds, isShared = false }: Usage,
 ): VolumeInstance {
   const createError = (message: string): AppError =>
     new AppError('input.invalid', message, {
@@ -83,11 +80,9 @@ export function findVolumeInUse(
     ({ node, holders }) => taskNodeIds.has(node.id) || holders.some((holder) => holder.running),
   )
   const unreachableHostnames = unreachable
-    .filter(({ node }) => taskNodeIds.has(node.id))
+    .filter(({ node }) => taskNodeIds.has(node.id) || (running.length === 0 && liveNodes.includes(node.id)))
     .map(({ node }) => node.hostname)
-  const eligible = instances.filter(
-    ({ node }) => users.length === 0 || users.some(({ constraints }) => meetsConstraints(node, constraints)),
-  )
+  const eligible = instances.filter(({ node }) => liveNodes.length === 0 || liveNodes.includes(node.id))
   const candidates = running.length > 0 || unreachableHostnames.length > 0 ? running : eligible
   const [first] = candidates
   const location = first === undefined ? null : getVolumeLocation(first)
@@ -101,7 +96,9 @@ export function findVolumeInUse(
   const atOrigin = candidates.find(({ node }) => node.hostname === origin)
   if (atOrigin !== undefined) return atOrigin
   if (unreachableHostnames.length > 0)
-    throw createError(`${volume} is in use on ${formatList(unreachableHostnames)}, which cannot be reached.`)
+    throw createError(
+      `The current data of ${volume} is on ${formatList(unreachableHostnames)}, which cannot be reached.`,
+    )
   if (first === undefined)
     throw createError(
       `The volume ${volume} was not found. Swarmdeck checked the reachable nodes where the volume’s services can run.`,

@@ -46,6 +46,12 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const state = await tools.clusterState(context.signal)
   const plan = await planMigration(context.engine, state, action, tools, context.signal)
   if (action.copy === undefined) throw copyNotChosenError(action, plan)
+  const [risk] = plan.dataRisks
+  if (risk !== undefined && (action.acceptDataLoss !== true || tools.caller.ruleId !== undefined))
+    throw new AppError('data.atRisk', `Nothing was changed. ${risk.text}`, {
+      hint: `${risk.detail} To continue anyway, confirm the data loss (acceptDataLoss: true).`,
+      details: { dataRisks: plan.dataRisks },
+    })
   await tools.preflight(await proposeMigration(plan, context), context)
   const movedServices: string[] = []
   const unpinned: string[] = []

@@ -1,7 +1,7 @@
 // Plans migrations against three fake engines. The first is the manager.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
-import { sampleTask } from '../../../../testing/shared/samples.ts'
+import { sampleService, sampleTask } from '../../../../testing/shared/samples.ts'
 import { share, type ShareInput } from '../../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
@@ -10,12 +10,21 @@ import { byId, manager, nodeOf } from '../../../../testing/services/swarmFixture
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import type { MigrateAction } from './migrationPlan.ts'
+import { migrateVolume } from './migrateVolume.ts'
 import { previewMigration } from './migrationPreview.ts'
 
 type Options = Readonly<Record<string, string>>
 const nodes = [manager('node1'), nodeOf('node2'), nodeOf('node3')]
 const tasks = byId([sampleTask({ serviceId: 's1', nodeId: 'id-node2' })])
-const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: byId(nodes), tasks }
+const data = { written: ['data'], localVolumes: ['data'], hostPaths: [] }
+const withReplicas = (replicas: number) => ({
+  ...emptyClusterState({ state: 'idle' }),
+  synced: true,
+  nodes: byId(nodes),
+  tasks,
+  services: byId([sampleService({ name: 'app', data, mode: { kind: 'replicated', replicas } })]),
+})
+let state: ReturnType<typeof withReplicas>
 const signal = new AbortController().signal
 
 /** The volumes of each node, by name. */
@@ -23,6 +32,7 @@ let volumes: Record<string, Record<string, Options>>
 let fakes: Map<string, FakeEngine>
 beforeEach(async () => {
   volumes = { node1: {}, node2: {}, node3: {} }
+  state = withReplicas(2)
   fakes = new Map()
   for (const { id, hostname } of nodes) {
     const fake = await fakeEngine(({ path }) => {
@@ -62,7 +72,10 @@ const nfs = (path: string, more: Partial<ShareInput> = {}): Options =>
 const onAll = (name: string, options: Options): void => {
   for (const each of Object.values(volumes)) each[name] = options
 }
-const preview = (overrides: Partial<MigrateAction>, unreachable = ''): Promise<PreviewBody> => {
+const toRequest = (
+  overrides: Partial<MigrateAction>,
+  unreachable = '',
+): Parameters<typeof previewMigration> => {
   const action = {
     kind: 'volume.migrate',
     volume: 'data',
@@ -75,11 +88,13 @@ const preview = (overrides: Partial<MigrateAction>, unreachable = ''): Promise<P
     id === unreachable
       ? Promise.reject(new AppError('ssh.unreachable', 'No route.'))
       : tools.nodeHost(id, signal)
-  return previewMigration(
+  return [
     { ...action, options: {}, ...copying, ...overrides },
     { engine: fakes.get('id-node1')!.engine, tools: { ...tools, nodeHost }, signal },
-  )
+  ]
 }
+const preview = (...args: Parameters<typeof toRequest>) => previewMigration(...toRequest(...args))
+const start = (...args: Parameters<typeof toRequest>) => migrateVolume(...toRequest(...args))
 const textsOf = ({ consequences }: PreviewBody): string[] => consequences.map(({ text }) => text)
 
 describe('a share that gets new mount options', () => {
@@ -177,6 +192,54 @@ describe('local volumes on several nodes', () => {
     const back = { volume: 'data-2', name: 'data' }
     await expect(preview(back)).rejects.toMatchObject({ field: 'name' })
     expect((await preview({ ...back, copy: false })).confirm).toBe('Migrate data-2')
+  })
+})
+
+describe('a migration to a share, with the live copy on node2', () => {
+  const options = nfs('/srv/data')
+  beforeEach(() => {
+    state = withReplicas(1)
+    onAll('data', {})
+  })
+
+  it.each([{}, { copyFrom: ['node2'] }])(
+    'copies the live copy, and may remove the old ones: %j',
+    async (from) => {
+      const request = { options, removeOld: true, ...from }
+      const result = await preview(request)
+      expect(textsOf(result).filter((text) => text.endsWith('be copied.'))).toEqual([
+        'The data on node2 will be copied.',
+      ])
+      expect(result.dataRisks).toBeUndefined()
+      await start(request)
+    },
+  )
+
+  it.each(['', 'id-node2'])(
+    'copies an old copy only if the loss is accepted (unreachable: %j)',
+    async (unreachable) => {
+      const request = { options, copyFrom: ['node1'] }
+      expect((await preview(request, unreachable)).dataRisks).toMatchObject([
+        { text: 'The current data of data on node2 will not be copied.' },
+      ])
+      await expect(start(request, unreachable)).rejects.toMatchObject({ code: 'data.atRisk' })
+      await start({ ...request, acceptDataLoss: true }, unreachable)
+    },
+  )
+
+  it('does not copy an old copy while the node of a stopped service is unreachable', async () => {
+    const stopped = { ...state.services.get('s1')!, constraints: ['node.hostname==node2'] }
+    state = { ...state, tasks: new Map(), services: byId([stopped]) }
+    await expect(start({ options }, 'id-node2')).rejects.toMatchObject({ code: 'ssh.unreachable' })
+  })
+
+  it('may leave the copy of another replica behind, but does not delete it', async () => {
+    state = withReplicas(2)
+    const request = { options, copyFrom: ['node2'] }
+    expect((await start(request)).warnings).toContain(
+      'The current data of data on node1 and node3 will not be copied.',
+    )
+    await expect(start({ ...request, removeOld: true })).rejects.toThrow('will be deleted without a copy')
   })
 })
 

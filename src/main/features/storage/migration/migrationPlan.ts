@@ -2,6 +2,7 @@
 // and the services to switch to the new volume.
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
@@ -22,7 +23,7 @@ import { checkVolumeName } from '../volumes/checkVolumeName.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
-import { readServices, toSpecChange } from '../../services/index.ts'
+import { nodeNames, readServices, toSpecChange } from '../../services/index.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { canUnpin } from '../../../../shared/state/unpin.ts'
 import { checkOverlap } from './checkOverlap.ts'
@@ -32,6 +33,8 @@ export type MigrateAction = ActionOf<'volume.migrate'>
 export interface MigrationPlan {
   readonly usage: VolumeUsage
   readonly warnings: readonly string[]
+  /** The migration requires `acceptDataLoss` if there are any. */
+  readonly dataRisks: DataRisk[]
   /** If the volume is a share with a password, its options contain that password in plain text. */
   readonly newVolume: VolumeSpec
   /** One entry per service, even if it mounts the volume several times. */
@@ -103,8 +106,8 @@ export async function planMigration(
       'engine.notFound',
       `The volume ${action.volume} was not found in any service or on any reachable node.`,
     )
-  if (action.copy === true) assertDataReachable(action, usage, state)
-  const copySources = action.copy === true ? selectCopySources(action, usage.instances, requested) : []
+  if (action.copy === true) assertDataReachable(action, usage)
+  const copySources = action.copy === true ? selectCopySources(action, usage, requested) : []
   if (copySources.length > 0 && (action.image ?? '') === '')
     throw new AppError('input.invalid', 'Copying the data requires a helper image with a shell.', {
       field: 'image',
@@ -122,6 +125,13 @@ export async function planMigration(
       ? await checkOverlap(action.volume, target, state, tools, signal)
       : []
   const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
+  const copied = new Set([...copySources, ...inPlace].map(getDataKey))
+  const uncopied = usage.liveNodes.filter(
+    (id) =>
+      action.copy === true &&
+      !usage.instances.some((each) => each.node.id === id && copied.has(getDataKey(each))),
+  )
+  const omissions = assessUncopied(action, uncopied, usage, state)
   const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const currentServices = raw.map((each) => ({
     ...normalizeService(each),
@@ -165,12 +175,13 @@ export async function planMigration(
           .map(({ name }) => name)
   return {
     usage,
-    warnings,
     newVolume,
     services,
     isShare,
     copies: copySources,
     inPlace,
+    warnings: [...warnings, ...omissions.warnings],
+    dataRisks: omissions.dataRisks,
     stops: servicesToStop,
     servicesToConstrain: servicesToPin,
     keepRunning,
@@ -210,24 +221,36 @@ function planPins(
 export const isRootUser = (user: string): boolean => /^(?:0|root)?(?::|$)/.test(user)
 const hasUser = (spec: RawSpec): boolean => !isRootUser(spec.TaskTemplate.ContainerSpec?.User ?? '')
 
-/** Throws if the volume is in use on an unreachable node, because the service would end up with an empty volume. */
-function assertDataReachable(
-  { volume, copyFrom }: MigrateAction,
-  { services, unreachable: unreachableNodes }: VolumeUsage,
-  { tasks }: ClusterState,
-): void {
-  const local = new Set(services.flatMap(({ id, options }) => (shareAddress(options) === null ? id : [])))
-  if (unreachableNodes.length === 0 || copyFrom !== undefined) return
-  const usedNodes = new Set(
-    [...tasks.values()].flatMap(({ serviceId, nodeId, desiredState }) =>
-      local.has(serviceId) && desiredState === 'running' ? [nodeId] : [],
-    ),
-  )
-  const unreachable = unreachableNodes.find(({ node }) => usedNodes.has(node.id))
+/** Leaving out a live copy is a risk if no other live copy is copied, or if the migration deletes it. */
+function assessUncopied(
+  { volume, removeOld }: MigrateAction,
+  uncopied: readonly string[],
+  { liveNodes, instances, services }: VolumeUsage,
+  { nodes }: ClusterState,
+): Pick<MigrationPlan, 'warnings' | 'dataRisks'> {
+  if (uncopied.length === 0) return { warnings: [], dataRisks: [] }
+  const isDeleted =
+    removeOld && instances.some((each) => uncopied.includes(each.node.id) && getVolumeLocation(each) === null)
+  const text = `The current data of ${volume} on ${nodeNames(uncopied, nodes)} will ${isDeleted ? 'be deleted without a copy' : 'not be copied'}.`
+  const isOnlyOld = uncopied.length === liveNodes.length
+  if (!isOnlyOld && !isDeleted) return { warnings: [text], dataRisks: [] }
+  const detail = isOnlyOld
+    ? 'Copy from the node that has the current data.'
+    : `Keep ${volume} after the migration.`
+  return {
+    warnings: [],
+    dataRisks: [{ service: services[0]?.name ?? volume, volumes: [volume], text, detail }],
+  }
+}
+
+/** Throws if a live copy is unreachable, because the service would end up with an empty or old volume. */
+function assertDataReachable({ volume, copyFrom }: MigrateAction, usage: VolumeUsage): void {
+  if (copyFrom !== undefined) return
+  const unreachable = usage.unreachable.find(({ node }) => usage.liveNodes.includes(node.id))
   if (unreachable === undefined) return
   throw new AppError(
     unreachable.error.code,
-    `${volume} cannot be copied, because it is in use on an unreachable node (${unreachable.node.hostname}). ${unreachable.error.message}`,
+    `${volume} cannot be copied, because its current data is on an unreachable node (${unreachable.node.hostname}). ${unreachable.error.message}`,
     { hint: unreachable.error.hint, cause: unreachable.error },
   )
 }
@@ -238,7 +261,7 @@ function assertDataReachable(
  */
 function selectCopySources(
   { copyFrom: from }: MigrateAction,
-  instances: readonly VolumeInstance[],
+  { instances, liveNodes }: VolumeUsage,
   newVolume: VolumeSpec,
 ): readonly VolumeInstance[] {
   const chosen = instances.filter(
@@ -263,8 +286,12 @@ function selectCopySources(
   }
   if (!['nfs', 'cifs'].includes(volumeKind(newVolume.driver, newVolume.options))) return chosen
   // Nodes that mount the same source share see the same files, so copy from only one of those nodes.
-  const data = chosen.map(getDataKey)
-  const distinct = chosen.filter((_, index) => data.indexOf(data[index] ?? '') === index)
+  const sources =
+    from === undefined && liveNodes.length > 0
+      ? chosen.filter(({ node }) => liveNodes.includes(node.id))
+      : chosen
+  const data = sources.map(getDataKey)
+  const distinct = sources.filter((_, index) => data.indexOf(data[index] ?? '') === index)
   if (distinct.length <= 1) return distinct
   const names = formatList(distinct.map(({ node }) => node.hostname))
   throw new AppError(

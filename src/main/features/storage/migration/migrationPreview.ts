@@ -105,6 +105,7 @@ export async function previewMigration(action: MigrateAction, context: ActionCon
         ),
       ),
     ],
+    ...(plan.dataRisks.length > 0 && { dataRisks: plan.dataRisks }),
     commands: [
       ...commandLine({ ...action, removeOld: false }),
       ...names.map(

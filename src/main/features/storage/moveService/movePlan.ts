@@ -34,6 +34,7 @@ import {
 } from './checkDataUsers.ts'
 import type { MovedService, MoveRecord, MoveTools, Side } from './moveJournalEntry.ts'
 import { conflictError, mergePaths, planData, type PlannedPath } from './planData.ts'
+import { findLiveCopies } from '../volumes/liveCopies.ts'
 import { assertMounted } from '../../../core/state/health/missingMounts.ts'
 import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
 import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
@@ -252,7 +253,7 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
 /** Returns the IDs of the nodes that have, or may have, the service's data. */
 async function findDataNodes(
   service: RawService,
-  { nodes }: ClusterState,
+  state: ClusterState,
   { engine, tools, signal }: Context,
 ): Promise<readonly string[]> {
   const { ID, Spec } = service
@@ -260,13 +261,22 @@ async function findDataNodes(
   const ids = locateData(tasks)?.nodes
   if (ids !== undefined) return ids
   const { constraints, localVolumes } = summarizeSpec(Spec)
-  const allowed = [...nodes.values()]
+  const allowed = [...state.nodes.values()]
     .filter((node) => meetsConstraints(node, constraints))
     .map(({ id }) => id)
   // A node that did not respond stays in the list, because it may have the data.
   if (localVolumes.length > 0) {
     const found = await tools.findVolumes(localVolumes, allowed, signal)
-    return allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
+    const readNodes = new Set(found.keys())
+    const live = localVolumes.flatMap((name) => {
+      const copies = [...found].flatMap(([nodeId, volumes]) =>
+        volumes.some((each) => each.name === name)
+          ? { nodeId, driver: 'local', options: {}, isUsed: false }
+          : [],
+      )
+      return findLiveCopies({ name, services: [{ id: ID }], copies, readNodes }, state).liveNodes
+    })
+    return [...new Set([...live, ...allowed.filter((id) => !readNodes.has(id))])]
   }
   const withoutData = new Set<string>()
   await forEachConcurrent(allowed.length > 1 ? allowed : [], MAX_PARALLEL_INSPECTIONS, async (id) => {

@@ -5,6 +5,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { queryNodes } from '../../nodes/index.ts'
 import { groupVolumes } from './groupVolumes.ts'
+import { withLiveCopies } from './liveCopies.ts'
 import { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
 import { readServiceMounts, type ServiceMounts } from '../mounts/serviceMounts.ts'
 
@@ -48,6 +49,8 @@ export async function* readVolumes(
     const volumes = found.flatMap(({ node, answer }) =>
       answer.map((volume) => ({ ...volume, nodeId: node.id, hostname: node.hostname })),
     )
-    yield { nodes: [...readings], volumes: groupVolumes(volumes, mounts, state), sized, ended }
+    const readNodes = new Set(found.map(({ node }) => node.id))
+    const groups = groupVolumes(volumes, mounts, state).map((each) => withLiveCopies(each, state, readNodes))
+    yield { nodes: [...readings], volumes: groups, sized, ended }
   }
 }

@@ -51,7 +51,7 @@ export async function resolveVolumeOptions(
     collectFromServices(engine, (raw) => findMountOptions([raw], name) ?? [], signal),
   ])
   if (driver !== 'local' || Object.keys(requested.options).length > 0) return { volumeSpec: requested, usage }
-  const [onNode] = usage.instances
+  const onNode = usage.instances.find(({ node }) => !usage.oldNodes.includes(node.id))
   const existing = mounted ?? (onNode === undefined ? {} : { driver: onNode.driver, options: onNode.options })
   return { volumeSpec: { ...requested, ...existing }, usage }
 }

@@ -11,6 +11,8 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { checkReachability } from '../../nodes/index.ts'
 import { listVolumeContainers, inspectVolume, type VolumeContainer } from './volumeApi.ts'
+import { findLiveCopies, type LiveCopies } from './liveCopies.ts'
+import { isScratch } from '../replaceData/scratchContainers.ts'
 import { resolveNode } from '../../../../shared/swarm/nodeIdentity.ts'
 
 export interface VolumeInstance {
@@ -19,7 +21,7 @@ export interface VolumeInstance {
   readonly options: Readonly<Record<string, string>>
   readonly holders: readonly VolumeContainer[]
 }
-export interface VolumeUsage {
+export interface VolumeUsage extends LiveCopies {
   readonly instances: readonly VolumeInstance[]
   readonly unreachable: ReadonlyArray<{ readonly node: SwarmNode; readonly error: AppError }>
   readonly services: readonly VolumeService[]
@@ -56,7 +58,7 @@ export async function readVolumeUsage(
         const nodeEngine = await (await tools.nodeHost(node.id, deadline)).engine(deadline)
         const volume = await inspectVolume(nodeEngine, name, deadline)
         if (volume === null) return null
-        const holders = await listVolumeContainers(nodeEngine, name, deadline)
+        const holders = await listVolumeContainers(nodeEngine, name, deadline, async () => engine)
         return { kind: 'held', node, driver: volume.Driver, options: volume.Options, holders } as const
       } catch (error) {
         signal.throwIfAborted()
@@ -67,9 +69,23 @@ export async function readVolumeUsage(
   )
   const [mounts, found] = await Promise.all([readServiceMounts(engine, signal), requests])
   const results = found.filter((each) => each !== null)
-  return {
-    instances: results.filter((each) => each.kind === 'held'),
-    unreachable: results.filter((each) => each.kind === 'unreached'),
-    services: mounts.get(name) ?? [],
-  }
+  const instances = results.filter((each) => each.kind === 'held')
+  const unreachable = results.filter((each) => each.kind === 'unreached')
+  return withLiveNodes(name, { instances, unreachable, services: mounts.get(name) ?? [] }, state)
+}
+
+/** @param usage every node that is not in `unreachable` counts as searched */
+export function withLiveNodes(
+  name: string,
+  usage: Omit<VolumeUsage, keyof LiveCopies>,
+  state: ClusterState,
+): VolumeUsage {
+  const readNodes = new Set(state.nodes.keys())
+  for (const { node } of usage.unreachable) readNodes.delete(node.id)
+  const copies = usage.instances.map(({ node, holders, ...config }) => ({
+    ...config,
+    nodeId: node.id,
+    isUsed: holders.some((each) => (each.running || !each.task) && !isScratch(each)),
+  }))
+  return { ...usage, ...findLiveCopies({ name, services: usage.services, copies, readNodes }, state) }
 }
