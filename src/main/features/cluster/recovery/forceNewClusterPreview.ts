@@ -31,10 +31,13 @@ export async function forceNewClusterPreview(
     consequences: [
       consequence(
         'bad',
-        lostManagers.length === 0
-          ? 'The other managers will lose the manager role.'
-          : `${formatList(lostManagers)} will lose the manager role.`,
+        `The swarm will continue without ${formatList(lostManagers) || 'the other managers'}.`,
         'Continue only if the other managers are permanently lost. If they still have quorum, reconnecting to this node will discard their recent changes.',
+      ),
+      consequence(
+        'warn',
+        `Tasks on ${name} will restart.`,
+        'They can be down for a minute, and lose their anonymous volumes. A service that is not pinned may start on another node, without its local data.',
       ),
       outside
         ? consequence(
@@ -55,7 +58,7 @@ export async function forceNewClusterPreview(
       consequence(
         'ok',
         'Services, secrets, configs and networks will be kept.',
-        `Tasks will keep running, and missing tasks will start on ${name} and the reachable workers. Traffic between containers on different nodes may fail for up to a minute.`,
+        `Tasks on other nodes will keep running, and missing tasks will start on ${name} and the reachable workers. Traffic between containers on different nodes may fail for up to a minute.`,
       ),
       ...(outside
         ? [

@@ -149,7 +149,8 @@ export function forceNewClusterSteps(
     })),
     leftovers: () => job.leftovers,
     closing: {
-      done: () => `${name} kept its swarm state and is now the leader of a new cluster`,
+      done: () =>
+        `${name} kept its swarm state and is now the leader of a new cluster. Docker restarts its tasks`,
       describeState: () => {
         const before = outside ? `${name} is unchanged` : `${name} is still a manager without quorum`
         return job.pendingMessage ?? (isLeader ? `${name} is the leader of a new cluster` : before)

@@ -140,11 +140,21 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     const preview = await swarmdeck.preview(connection, { kind: 'swarm.forceNew' })
     expect(preview).toMatchObject({ typedName: 'node1', destructive: true })
     expect(preview.consequences[0]?.text).toMatch(/node2 and node3|node3 and node2/)
+    expect(preview.consequences[1]).toMatchObject({ tone: 'warn', text: 'Tasks on node1 will restart.' })
   })
 
-  it('keeps nodes and services when forcing a new cluster', async () => {
+  it('keeps nodes and services when forcing a new cluster, and restarts the node’s tasks', async () => {
+    const listContainers = async () => (await docker('node1', 'ps', '-q')).split('\n').filter(Boolean)
+    const before = await listContainers()
+    expect(before).not.toEqual([])
     const finished = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew' })
     expect(finished.state, formatOperation(finished)).toBe('converged')
+    expect(finished.detail).toContain('Docker restarts its tasks')
+    await eventually(async () => {
+      const after = await listContainers()
+      expect(after).not.toEqual([])
+      expect(after.filter((id) => before.includes(id))).toEqual([])
+    })
     expect(await listNodes()).toContain('node1 Ready Leader')
     expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node1', 'info', '--format', '{{.Swarm.Managers}}')).toBe('1')
