@@ -3,6 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
+import { ActionDialog } from '../../pages/actionDialog.ts'
+import { Operations } from '../../pages/operations.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 import { countClicks } from '../../pages/countClicks.ts'
 
@@ -69,5 +71,18 @@ test.describe('two servers from ~/.ssh/config', () => {
     await setup.expectReady()
     expect(await clicks()).toBeLessThanOrEqual(5)
     expect((await cli('node1', 'node', 'ls', '-q')).trim().split('\n')).toHaveLength(2)
+
+    await test.step('Undo deletes only an unused swarm, after its name is typed', async () => {
+      const dialog = new ActionDialog(page)
+      const operations = new Operations(page)
+      await machines.exec('node1', 'sh', '-c', 'echo real | docker secret create api_key -')
+      await operations.expand()
+      await operations.undo('Setting up').click()
+      await expect(dialog.error).toContainText('1 secret (api_key)')
+      await cli('node1', 'secret', 'rm', 'api_key')
+      await expect(dialog.warnings.first()).toContainText('The swarm will be deleted')
+      await expect(dialog.typedName).toBeVisible()
+      await expect(dialog.button('Undo setup')).toBeDisabled()
+    })
   })
 })

@@ -1,6 +1,7 @@
 // Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A deploy
 // plan shows more exact commands, because it has access to the stack files.
 import { z } from 'zod'
+import { domainChanges } from '../compose/projectDomains.ts'
 import { toSources } from '../access/access.ts'
 import { gitLocation, stackName } from '../model/swarm/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -102,6 +103,8 @@ export const restoreStack = describeAction(
     stack: stackName,
     revision: z.string().min(1),
     plan: planId.optional(),
+    /** By default, a project keeps its current domains. */
+    domains: domainChanges.optional(),
     acceptDataLoss,
     acceptOutage,
   }),

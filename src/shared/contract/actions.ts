@@ -16,6 +16,8 @@ const actionRequest = onConnection.extend({
   action,
   /** The operation that this action undoes or retries. The window runs both on the same side. */
   follows: z.string().optional(),
+  /** The operation that this action undoes. The action is refused if its objects have changed since. */
+  undoes: z.string().optional(),
 })
 
 export const actionsContract = {

@@ -26,6 +26,7 @@ interface SharedSwarm {
   readonly nodes: Map<string, FakeNode>
   readonly networks: Map<string, { id: string; spec: z.infer<typeof networkSpec> }>
   readonly services: Map<string, { id: string; spec: z.infer<typeof serviceSpec> }>
+  readonly secrets: string[]
   version: number
   /** Empty if autolock is off. */
   unlockKey: string
@@ -175,8 +176,9 @@ export class MachinesApi {
       case 'DELETE /services':
         this.#swarm(machine).services.delete(id ?? '')
         return {}
-      case 'GET /containers':
       case 'GET /secrets':
+        return this.#swarm(machine).secrets.map((Name) => ({ ID: `id-${Name}`, Spec: { Name } }))
+      case 'GET /containers':
       case 'GET /configs':
         return []
       case 'GET /tasks':
@@ -284,6 +286,7 @@ export class MachinesApi {
       nodes: new Map(),
       networks: new Map(),
       services: new Map(),
+      secrets: [],
     }
     return this.#enter(machine, machine.swarm, 'manager')
   }

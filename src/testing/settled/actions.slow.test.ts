@@ -35,8 +35,18 @@ function scenario(name: Scenario, work: (settle: Settle, deck: LabApp) => Promis
     const kinds = new Set<string>()
     await work(async (action, options) => {
       kinds.add(action.kind)
-      await runToSuccess(deck, action)
+      const operation = await runToSuccess(deck, action)
       expect(await expectSettled(deck, options).catch(String), action.kind).toBeUndefined()
+      // Swarmdeck's own cleanup must not count as a later change.
+      const { id: undoes, undo } = await deck.get(operation)
+      if (undo === null) return
+      const preview = clientOf(deck).actions.preview({
+        connectionId: deck.connectionId,
+        action: undo,
+        undoes,
+      })
+      const text = await preview.then(({ consequences }) => JSON.stringify(consequences), String)
+      expect(text, action.kind).not.toMatch(/can no longer be undone|Later changes/)
     }, deck)
     expect(listKindsOf(name).filter((kind) => !kinds.has(kind))).toEqual([])
   })

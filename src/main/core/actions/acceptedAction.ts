@@ -5,6 +5,7 @@ import type { TargetKind } from '../../../shared/actions/describeAction.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
+import type { RawSpec } from '../state/read/rawService.ts'
 import type { FeedHistory } from '../state/read/services.ts'
 import type { SiteGuard } from './siteCheckAfterDeploy.ts'
 import type { CertificateCheck } from './watchRoleChange.ts'
@@ -105,6 +106,8 @@ export interface AcceptedAction {
   /** Warnings that the Docker CLI would print, such as a digest that could not be resolved. */
   readonly warnings: readonly string[]
   readonly undo: Action | null
+  /** The updated services' specs before the operation, by name. The action guard sets this. */
+  readonly originalSpecs?: ReadonlyMap<string, RawSpec>
   /** The action with its names and labels resolved, so that the equivalent CLI command can be shown. */
   readonly action: Action
   /** The equivalent CLI commands. Set only if they cannot be derived from `action`. */

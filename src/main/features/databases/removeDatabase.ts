@@ -83,8 +83,9 @@ export const remove = defineAction<'database.remove'>({
     const database = { id: service.id, name }
     return acceptWithSteps(database, {
       action: { ...action, service: name },
+      // Adding a database also attaches it.
       undo:
-        action.withData || data === null
+        action.withData || data === null || detach === null
           ? null
           : { kind: 'database.add', app, engine, name, prefix, passwordAs },
       steps: [

@@ -114,7 +114,8 @@ export const allowAddress = defineAction<'cluster.allowAddress'>({
       skipped,
     )
     const advice = () => notes.map((text) => ({ text }))
-    return { target, follow, warnings: [], advice, undo: { kind: 'cluster.revokeAddress', address }, action }
+    // Revoking the address would also delete the rules that existed before.
+    return { target, follow, warnings: [], advice, undo: null, action }
   },
 })
 

@@ -57,7 +57,8 @@ it.each([
 ] as const)('a deploy is %s after a change at the %s to %s', async (state, moment, name, change) => {
   const shop = await deployShop()
   interfere(moment, name, change)
-  expect(await shop.deploy(source(2))).toMatchObject({ state })
+  const undo = state === 'converged' ? { kind: 'stack.restore' } : null
+  expect(await shop.deploy(source(2))).toMatchObject({ state, undo })
 })
 
 it('an image change and a rollback fail if the spec is replaced before the first poll', async () => {

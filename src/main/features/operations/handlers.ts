@@ -26,12 +26,17 @@ export function actionsHandlers({
   tools,
 }: ActionHandlersDeps): Handlers['actions'] {
   return {
-    preview: async ({ connectionId, action }, { signal, caller }) => {
+    preview: async ({ connectionId, action, undoes }, { signal, caller }) => {
+      const warnings =
+        undoes === undefined ? [] : await operations.undoGuard.check(undoes, connectionId, signal)
       const engine = await actions.engineFor(action, () => clusters.engine(connectionId, signal))
       const { name } = clusters.connection(connectionId)
-      return guard.preview(action, { engine, tools: tools({ id: connectionId, name }, caller), signal })
+      const context = { engine, tools: tools({ id: connectionId, name }, caller), signal }
+      const preview = await guard.preview(action, context)
+      return { ...preview, consequences: [...preview.consequences, ...warnings] }
     },
-    run: ({ connectionId, action }, { caller }) => operations.run(connectionId, action, caller),
+    run: ({ connectionId, action, undoes }, { caller }) =>
+      operations.run(connectionId, action, caller, undoes),
     detach: async ({ operationId }) => operations.detach(operationId),
     clear: async ({ operationIds }) => operations.clear(operationIds),
     get: async ({ operationId }) => operations.get(operationId),

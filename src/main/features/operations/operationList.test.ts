@@ -74,7 +74,7 @@ describe('a later operation', () => {
       {},
       'running',
       true,
-      true,
+      false,
     ],
     ['a successful retry', { action: exec }, { action: exec }, 'converged', true, true],
     ['a failed retry', { action: exec }, { action: exec }, 'failed', false, true],

@@ -131,8 +131,8 @@ export class OperationList implements Listed {
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,
-      // If Docker has already rolled the change back, there is nothing left to undo.
-      undo: state === 'rolledBack' || wouldUndoFail ? null : nextUndo,
+      // After Docker's rollback, nothing is left to undo. After a newer change, the undo would revert that change.
+      undo: state === 'rolledBack' || state === 'superseded' || wouldUndoFail ? null : nextUndo,
       log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-this.maxLogLines),
     }
     if (ended) entry.onEnd(entry.operation)
@@ -156,6 +156,13 @@ export class OperationList implements Listed {
     const detail = 'Stopped watching; the change continues in the cluster'
     this.update(id, { state: 'detached', progress, detail, log: ['Stopped watching'] })
     return this.get(id)
+  }
+
+  withdrawUndo(id: string): void {
+    const entry = this.#entries.get(id)
+    if (entry === undefined) return
+    entry.operation = { ...entry.operation, undo: null }
+    this.#notify(id)
   }
 
   /** Removes the given operations from the list, except those that are still running. */

@@ -35,6 +35,7 @@ import {
 import type { OperationJournal } from './operationJournal.ts'
 import { getUnrevertableChanges, ProgressTracker } from './progressTracker.ts'
 import { hasSameTarget } from './supersede.ts'
+import { UndoGuard } from './undoGuard.ts'
 
 interface OperationsDeps {
   readonly isOneShot?: boolean | undefined
@@ -67,6 +68,7 @@ interface ActiveOperation extends Cleanup {
 }
 
 export class Operations {
+  readonly undoGuard: UndoGuard
   readonly #deps: OperationsDeps
   readonly #list = new OperationList()
   readonly #progress: ProgressTracker
@@ -81,6 +83,7 @@ export class Operations {
     // The command line polls this log to print it, so the log must keep every line until the next poll.
     if (deps.isOneShot) this.#list.maxLogLines = 2 * MAX_BATCH_LINES
     this.#progress = new ProgressTracker(deps, this.#list)
+    this.undoGuard = new UndoGuard(this.#list, (id, signal) => deps.clusters.engine(id, signal))
     const { signal } = deps.work
     signal.addEventListener('abort', () => {
       for (const { id } of this.#list.all()) this.#list.detach(id, { reason: signal.reason })
@@ -92,16 +95,17 @@ export class Operations {
    * Resolves once Docker has accepted the action, then tracks its progress in the background. A rejected
    * action throws and is recorded as `refused` in the audit log. Also throws if the connection
    * is read-only or not connected.
+   * @param undoes the ID of the operation that the action undoes
    */
-  async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
+  async run(connectionId: string, action: Action, caller: Caller, undoes?: string): Promise<Operation> {
     const { clusters, work } = this.#deps
     if (work.signal.aborted) throw createShutdownError()
     const { title } = getActionLabels(withoutSecrets(action))
     const clusterName = clusters.connection(connectionId).name
-    return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller))
+    return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller, undoes))
   }
 
-  async #run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
+  async #run(connectionId: string, action: Action, caller: Caller, undoes?: string): Promise<Operation> {
     const { clusters, tools, log, work } = this.#deps
     const { name, readOnly } = clusters.connection(connectionId)
     const record = (
@@ -147,6 +151,7 @@ export class Operations {
         service === undefined
           ? undefined
           : await actionTools.guardSites?.({ services: [service] }, connecting)
+      if (undoes !== undefined) await this.undoGuard.check(undoes, connectionId, connecting)
       work.signal.throwIfAborted()
       const result = await this.#deps.guard.run(action, {
         engine,
@@ -190,6 +195,8 @@ export class Operations {
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))
       this.clear(this.#list.findObsolete(updated))
+      // A command offers no undo.
+      if (!this.#deps.isOneShot && !work.signal.aborted) this.undoGuard.record(updated, accepted)
     })
     this.#tryWrite(() => accepted.onStart?.(operation.id))
     this.#progress.refresh(connectionId, accepted)

@@ -42,6 +42,7 @@ export class ServiceWrites {
   /** The IDs of the services that have received a temporary placement constraint. */
   readonly pinned = new Set<string>()
   readonly requestedSpecs = new Map<string, RequestedSpec>()
+  readonly originalSpecs = new Map<string, RawSpec>()
   readonly #journal: PinJournal
   readonly #check: (proposal: Proposal, context: Context) => Promise<PreflightResult>
   readonly #checked = new Set<string | null>()
@@ -104,8 +105,10 @@ export class ServiceWrites {
     const read = () => readService(engine, decodeURIComponent(reference), signal)
     const before = request.replacedSpec ?? (await read()).Spec
     const spec = (request.query?.['rollback'] === undefined ? null : (await read()).PreviousSpec) ?? body
+    const name = textOf(before['Name'])
+    if (!this.originalSpecs.has(name)) this.originalSpecs.set(name, rawSpec.parse(before))
     const version = Number(request.query?.['version'])
-    this.requestedSpecs.set(textOf(before['Name']), trackRequestedSpec(spec, before, version))
+    this.requestedSpecs.set(name, trackRequestedSpec(spec, before, version))
   }
 
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {

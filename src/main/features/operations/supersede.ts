@@ -18,6 +18,9 @@ const replacesRollout = (later: Operation, earlier: Operation): boolean =>
   isRollout(earlier.action) &&
   (hasSameTarget(later, earlier) || isInStack(earlier, later))
 
+const changesServiceOf = (later: Operation, stack: Operation): boolean =>
+  isInStack(later, stack) && (isRollout(later.action) || later.action.kind === 'service.move')
+
 /** The target of a rotation is the new version, and its action names the version that it replaces. */
 const rotatesResultOf = ({ connectionId, action }: Operation, earlier: Operation): boolean =>
   connectionId === earlier.connectionId &&
@@ -45,8 +48,7 @@ export const supersedes = (later: Operation, earlier: Operation): boolean =>
 export function outdatesUndo(later: Operation, earlier: Operation): boolean {
   const kind = earlier.undo?.kind
   if (kind === undefined) return false
-  // A new object can still be removed after it has changed.
-  if (replacesRollout(later, earlier)) return !kind.endsWith('.remove') && kind !== 'compose.restore'
+  if (replacesRollout(later, earlier) || changesServiceOf(later, earlier)) return kind !== 'compose.restore'
   // The way back to Compose can be repeated, and is needed until it has worked.
   if (kind === 'compose.restore' && later.action.kind === kind && later.state !== 'converged') return false
   return (

@@ -54,3 +54,4 @@ export { summarizeSpec, getSpec, type SpecSummary } from './specSummary.ts'
 export function createServicesFeature({ clusters }: Core) {
   return { handlers: { services: servicesHandlers(clusters) }, actions: serviceActions }
 }
+export { isSameVersion, readPreviousSpec, serializeVersion } from './previousSpec.ts'

@@ -20,13 +20,12 @@ export function withoutUpdatePin(spec: RawSpec): RawSpec {
   return { ...spec, TaskTemplate: { ...template, Placement: { ...template.Placement, Constraints } } }
 }
 
-/** Ignores temporary constraints. */
-export function isSameVersion(one: RawSpec, other: RawSpec): boolean {
-  const [a, b] = [one, other].map((spec) =>
-    stableStringify(canonicalizeSpec(withoutUpdatePin(spec), new Map())),
-  )
-  return a === b
-}
+/** Ignores Docker's defaults and temporary constraints. */
+export const serializeVersion = (spec: RawSpec): string =>
+  stableStringify(canonicalizeSpec(withoutUpdatePin(spec), new Map()))
+
+export const isSameVersion = (one: RawSpec, other: RawSpec): boolean =>
+  serializeVersion(one) === serializeVersion(other)
 
 /** Returns `service.PreviousSpec` itself if Docker's own rollback restores the right version. */
 export async function readPreviousSpec(

@@ -34,14 +34,21 @@ export interface MachineSetup {
     readonly machines: readonly string[]
     readonly steps: readonly SetupStep[]
   }
-  /** The names of the servers that an undo would remove. */
-  machinesToRemove(): readonly string[]
+  /** Throws AppError `setup.notReady` if there is nothing to undo. */
+  planRemoval(): RemovalPlan
   /**
    * Throws AppError `setup.notReady` or `setup.running`.
    * @param connectionId the connection to the existing swarm, or to the first server of a new swarm
    */
   add(without: readonly string[], connectionId: string): AcceptedAction
   remove(): AcceptedAction
+}
+
+export interface RemovalPlan {
+  readonly spec: RunSpec
+  /** The names of the servers that are in the swarm. */
+  readonly servers: readonly string[]
+  readonly getManager: RunTools['connectedEngine']
 }
 
 const NODE_CONNECTION_TEST_TIMEOUT_MS = 30_000
@@ -111,8 +118,11 @@ export class SetupRunner implements MachineSetup {
     return kind === 'join' && connectionId !== null ? (this.#deps.hostAccess?.(connectionId) ?? null) : null
   }
 
-  machinesToRemove(): readonly string[] {
-    return this.#startedMachines().map(({ name }) => name)
+  planRemoval(): RemovalPlan {
+    const { spec } = this.#state.document
+    if (spec === null) throw nothingToUndoError()
+    const servers = this.#startedMachines().flatMap(({ id, name }) => (id in spec.nodeIds ? name : []))
+    return { spec, servers, getManager: (signal) => this.#runTools().connectedEngine(signal) }
   }
 
   add(skippedIds: readonly string[], connectionId: string): AcceptedAction {
@@ -144,8 +154,8 @@ export class SetupRunner implements MachineSetup {
   }
 
   remove(): AcceptedAction {
-    const { spec } = this.#state.document
-    if (spec === null) throw nothingToUndoError()
+    this.#state.assertNotRunning()
+    const { spec } = this.planRemoval()
     restoreCredentials(this.#deps, this.#state.document)
     this.#assertMachinesAvailable(spec)
     const machines = this.#startedMachines().map(({ name, address, role }) => ({ name, address, role }))

@@ -19,6 +19,7 @@ import { isStoppedSpec, toStartedSpec } from '../../core/state/read/stoppedSpec.
 import { toSpecChange, updateServiceSpec } from '../services/index.ts'
 import { replacePreviousSpec } from '../storage/index.ts'
 import { readStackServices } from './readStackServices.ts'
+import { isStoppable } from './stopStack.ts'
 import { readStartOrder, toGates } from './startOrder/readStartOrder.ts'
 
 const apply = ({ Spec }: RawService): RawSpec => rawSpec.parse(toStartedSpec(Spec))
@@ -93,7 +94,11 @@ export const startStack = defineAction<'stack.start'>({
       target: { kind: 'stack', id: null, name: stack },
       follow: { kind: 'steps', run: (tools, signal) => runSteps(steps, summary, tools, signal) },
       warnings: [],
-      undo: stopped.length === 0 ? null : { kind: 'stack.stop', stack },
+      // A stop would also stop the services that were running already.
+      undo:
+        stopped.length === 0 || services.some((each) => !isStopped(each) && isStoppable(each))
+          ? null
+          : { kind: 'stack.stop', stack },
       action,
       commands,
     }

@@ -119,7 +119,8 @@ export const stopStack = defineAction<'stack.stop'>({
       target: { kind: 'stack', id: null, name: stack },
       follow: { kind: 'steps', run: (tools, signal) => runSteps(steps, summary, tools, signal) },
       warnings: [],
-      undo: pending.length === 0 ? null : { kind: 'stack.start', stack },
+      // A start would also start the services that were stopped already.
+      undo: pending.length < stoppable.length ? null : { kind: 'stack.start', stack },
       action,
       commands,
     }

@@ -6,7 +6,7 @@ import { useOperations } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useActionDialog, useUndoDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { getRetryAction } from '../operations/retryAction.ts'
 import classes from './NodePage.module.css'
@@ -33,6 +33,7 @@ export function InterruptedOperationNotice({ connectionId, node }: InterruptedNo
       each.target.id === node.id,
   )
   const act = useActionDialog(connectionId, interrupted?.host && interrupted.id)
+  const openUndo = useUndoDialog(interrupted)
   if (interrupted === undefined) return null
   const { undo, detail, startedAt, error } = interrupted
   const retryAction = getRetryAction(interrupted)
@@ -54,7 +55,7 @@ export function InterruptedOperationNotice({ connectionId, node }: InterruptedNo
             )}
             {undo !== null && (
               <DisabledReason reason={blocked}>
-                <Button size="xs" variant="default" onClick={() => act(undo)}>
+                <Button size="xs" variant="default" onClick={openUndo}>
                   Undo…
                 </Button>
               </DisabledReason>

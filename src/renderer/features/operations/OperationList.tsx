@@ -13,7 +13,7 @@ import { formatExact } from '../../ui/format.ts'
 import { LinkedText } from '../../ui/LinkedText.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useActionDialog, useUndoDialog } from '../actions/useActionDialog.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { CommandOutput } from './CommandOutput.tsx'
 import { getRetryAction } from './retryAction.ts'
@@ -79,6 +79,7 @@ interface OperationRowProps {
 function OperationRow({ operation, cluster }: OperationRowProps) {
   const client = useClient()
   const act = useActionDialog(operation.connectionId, operation.host && operation.id)
+  const openUndo = useUndoDialog(operation)
   const isSuperseded = operation.supersededBy !== undefined
   const hasFailure = operation.error !== null || operation.evidence !== undefined
   const [isOpen, setOpen] = useState((hasFailure && !isSuperseded) || hasStepsToShow(operation))
@@ -146,12 +147,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
           </Button>
         )}
         {undo !== null && cluster !== null && !isRunning && (
-          <Button
-            variant="default"
-            size="xs"
-            aria-label={`Undo: ${operation.title}`}
-            onClick={() => act(undo)}
-          >
+          <Button variant="default" size="xs" aria-label={`Undo: ${operation.title}`} onClick={openUndo}>
             Undo…
           </Button>
         )}

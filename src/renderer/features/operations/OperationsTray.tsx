@@ -11,7 +11,7 @@ import { formatSeconds } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
-import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useUndoDialog } from '../actions/useActionDialog.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { OperationList } from './OperationList.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
@@ -107,7 +107,7 @@ interface StripItemProps {
 
 function StripItem({ operation, cluster, now, isCollapsed, onOpen }: StripItemProps) {
   const client = useClient()
-  const act = useActionDialog(operation.connectionId, operation.host && operation.id)
+  const openUndo = useUndoDialog(operation)
   const { id, title, state, detail, undo } = operation
   const deployedUrl = getDeployedUrl(operation)
   const { status, word } = operationStatus(operation)
@@ -143,7 +143,7 @@ function StripItem({ operation, cluster, now, isCollapsed, onOpen }: StripItemPr
         </Anchor>
       )}
       {isCollapsed && !isRunning && undo !== null && (
-        <Button variant="default" size="xs" aria-label={`Undo: ${title}`} onClick={() => act(undo)}>
+        <Button variant="default" size="xs" aria-label={`Undo: ${title}`} onClick={openUndo}>
           Undo…
         </Button>
       )}

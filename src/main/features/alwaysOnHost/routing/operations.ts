@@ -127,7 +127,7 @@ export function routeOperations(
         if (action === null) return local.actions.preview(input, context)
         return link.call(
           input.connectionId,
-          (client, connectionId) => client.actions.preview({ connectionId, action }),
+          (client, connectionId) => client.actions.preview({ connectionId, action, undoes: input.undoes }),
           context,
         )
       },
@@ -137,7 +137,7 @@ export function routeOperations(
         link.assertWritable(input.connectionId)
         const operation = await link.call(
           input.connectionId,
-          (client, connectionId) => client.actions.run({ connectionId, action }),
+          (client, connectionId) => client.actions.run({ connectionId, action, undoes: input.undoes }),
           {
             timeoutMs: ACCEPT_TIMEOUT_MS,
           },

@@ -113,6 +113,19 @@ describe('a new swarm', () => {
     expect(commands[1]).toBe('docker swarm init --advertise-addr 10.0.0.1')
   })
 
+  it('stays finished if its undo is refused for a secret', async () => {
+    await app.close()
+    app = await env.start({ connected: 'm1' })
+    const id = await createCheckedDraft(app, names, 3)
+    await runSetup(app, id)
+    const secrets = machines.machine('m1').swarm?.secrets ?? []
+    secrets.push('api_key')
+    await expect(undoSetup(app, id)).rejects.toThrow('1 secret (api_key)')
+    expect([app.setups.get(id).state, machines.describeSwarm('m1').nodes]).toEqual(['done', allNodes])
+    secrets.pop()
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
+  })
+
   it('cannot be undone while it runs services that the setup did not create', async () => {
     const id = await createCheckedDraft(app, names, 3)
     await runSetup(app, id)
@@ -121,7 +134,7 @@ describe('a new swarm', () => {
     const refused = await undoSetup(app, id)
     expect(refused.operation.error).toMatchObject({
       code: 'engine.conflict',
-      message: expect.stringContaining('a service (shop)'),
+      message: expect.stringContaining('1 service (shop)'),
     })
     expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
     services?.clear()

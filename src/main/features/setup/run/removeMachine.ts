@@ -1,15 +1,9 @@
 // The steps that undo a setup by removing the servers that it added.
-import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { labelMap, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { watchDrain } from '../../../core/actions/watchDrain.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { listServices } from '../../../core/docker/api/services.ts'
-import { listNodes } from '../../../core/state/read/nodes.ts'
-import { changeNode, removeTestServices, verifyLabel } from '../../nodes/index.ts'
-import { setupLabel } from '../plan.ts'
+import { changeNode, removeTestServices } from '../../nodes/index.ts'
+import { assertSwarmUnused } from './assertSwarmUnused.ts'
 import { leave } from './leave.ts'
 import { readNodeId } from './skipMachine.ts'
 import { selectManager } from './selectManager.ts'
@@ -72,12 +66,9 @@ async function drainNode(
   })
 }
 
-const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
-const USAGE_CHECK_TIMEOUT_MS = 10_000
-
 /**
- * The first step of an undo. For a swarm that the setup created, it fails if someone has since added services
- * or nodes. For an existing swarm, it only removes services left over from the network test.
+ * The first step of an undo. For a swarm that the setup created, it fails if the swarm is in use. For an existing
+ * swarm, it only removes services left over from the network test.
  */
 export const checkSwarmUsage: StepHandler = {
   timeoutMs: 60_000,
@@ -88,42 +79,9 @@ export const checkSwarmUsage: StepHandler = {
       await removeTestServices(await selectManager(context), spec.setupId, signal)
       return 'The existing nodes are not affected'
     }
-    const deadline = withTimeout(signal, USAGE_CHECK_TIMEOUT_MS)
-    let names: string[]
-    let otherNodes: string[]
-    try {
-      const engine = await selectManager({ ...context, spec, signal: deadline })
-      const [raw, nodes] = await Promise.all([
-        listServices(engine, deadline, { noTimeout: true }),
-        listNodes(engine, deadline),
-      ])
-      names = raw
-        .map((each) => parseRecord(service, each, 'a service').Spec)
-        // Ignore the setup's own services: the network test, and the sample service from earlier releases.
-        .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(spec.setupId))
-        .map(({ Name }) => Name)
-      const addedNodeIds = new Set(Object.values(spec.nodeIds))
-      const hosts = new Set(spec.machines.map(({ name }) => name))
-      otherNodes = nodes
-        .filter(({ id, hostname }) => !addedNodeIds.has(id) && !hosts.has(hostname))
-        .map(({ hostname }) => hostname)
-    } catch (error) {
-      // If the swarm was never created or its managers are down, there is nothing to check.
-      if (signal.aborted) throw error
-      return 'Skipped the check because no manager responded'
-    }
-    if (names.length > 0)
-      throw inUseError(`The swarm runs ${formatNames(names, 'service')} that this setup did not create`)
-    if (otherNodes.length > 0)
-      throw inUseError(`The swarm has ${formatNames(otherNodes, 'node')} that this setup did not add`)
-    return 'The swarm is not in use'
+    const getManager = (deadline: AbortSignal) => selectManager({ ...context, spec, signal: deadline })
+    return (await assertSwarmUnused(spec, getManager, signal))
+      ? 'The swarm is not in use'
+      : 'Skipped the check because no manager responded'
   },
 }
-
-const formatNames = (names: readonly string[], noun: string): string =>
-  `${names.length === 1 ? `a ${noun}` : `${names.length} ${noun}s`} (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''})`
-
-const inUseError = (reason: string): AppError =>
-  new AppError('engine.conflict', `The setup was not undone because the swarm is in use. ${reason}.`, {
-    hint: 'Remove those services or nodes first, or remove the nodes one by one on the Nodes page.',
-  })

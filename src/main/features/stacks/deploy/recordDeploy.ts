@@ -21,6 +21,7 @@ import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { hostname } from 'node:os'
 import type { Caller } from '../../../../shared/contract/index.ts'
+import { revertDomains } from '../domains/revertDomains.ts'
 import { isDeployStuck } from '../autoDeploy/branchChanges.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 
@@ -144,9 +145,14 @@ export async function recordDeploy(
   function undoOf(): Action | null {
     if (!hasChanges) return null
     if (isNew) return { kind: 'stack.remove', stack, volumes: [] }
-    return previousRevision === null
-      ? null
-      : { kind: 'stack.restore', stack, revision: previousRevision.revision.id }
+    if (previousRevision === null) return null
+    const domains = revertDomains(previousRevision.document.source, source)
+    return {
+      kind: 'stack.restore',
+      stack,
+      revision: previousRevision.revision.id,
+      ...(domains && { domains }),
+    }
   }
 }
 

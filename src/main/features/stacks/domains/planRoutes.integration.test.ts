@@ -66,6 +66,28 @@ test('a new commit keeps the domain, also after a force push', async () => {
   }
 })
 
+test.each([
+  ['a new name', { web: { domains: ['memo.test'] } }],
+  ['a new port', { web: { domains: ['shop.test'], port: 81 } }],
+  ['a removal', { web: { domains: [] } }],
+])(
+  'the undo of %s brings the domain back, and the undo of the first domain removes it',
+  async (_, domains) => {
+    const ada = await (await startSharedSwarm()).connect('ada')
+    const files = stackSource.parse({
+      files: [{ path: 'compose.yaml', text: compose(80) }],
+      compose: ['compose.yaml'],
+    })
+    await ada.run(await plan(ada, files, {}))
+    const first = await ada.run(await plan(ada, files, withDomain))
+    const change = await ada.run(await plan(ada, files, { domains }))
+    expect(await ada.run(change.undo)).toMatchObject({ state: 'converged' })
+    expect(await readWebRoute(ada)).toEqual({ domains: ['shop.test'], port: 80 })
+    await ada.run(first.undo)
+    expect(await readWebRoute(ada)).toBeNull()
+  },
+)
+
 test('another installation keeps the domain of a revision whose files it cannot read', async () => {
   const { connect } = await startSharedSwarm()
   const configs = ['a', 'b'].map((path) => ({ path, text: randomBytes(600_000).toString('base64') }))

@@ -46,13 +46,19 @@ export async function rollBackStack(
 
 export const planRestore = (
   engine: Engine,
-  { stack, revision }: RestoreAction,
+  { stack, revision, domains }: RestoreAction,
   tools: StackActionTools,
   state: ClusterState,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> =>
   planRevision(
     { engine, state, logins: tools.logins, stacks: tools.stacks },
-    { connectionId: tools.connection.id, stack, revision, unreviewed: tools.caller.ruleId !== undefined },
+    {
+      connectionId: tools.connection.id,
+      stack,
+      revision,
+      domains,
+      unreviewed: tools.caller.ruleId !== undefined,
+    },
     signal,
   )

@@ -3,14 +3,14 @@ import { Button } from '@mantine/core'
 import { IconArrowLeft, IconPlayerStop } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
 import { Link } from 'react-router'
-import type { Consequence, Operation } from '../../../../shared/state/operation.ts'
-import type { Setup } from '../../../../shared/model/setup/setup.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
+import { describeSetupUndo } from '../../../../shared/model/setup/describeSetupUndo.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { ConfirmDialog } from '../../../ui/dialog/ConfirmDialog.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
-import { formatList, formatPlural } from '../../../ui/format.ts'
+import { formatPlural } from '../../../ui/format.ts'
 import { notifyError } from '../../../ui/notice/notifyError.ts'
 import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
@@ -127,17 +127,11 @@ function UndoDialog({ onClose }: { readonly onClose: () => void }) {
   const { setup, names } = useSetup()
   const client = useClient()
   const request = useAsyncRequest()
-  const deletesSwarm = setup.kind === 'new' && setup.inside.length > 0
+  const servers = setup.inside.map((id) => names.get(id) ?? id)
   return (
     <ConfirmDialog
       opened
-      title="Undo this setup?"
-      intro="Unreachable servers will be skipped and reported."
-      consequences={undoConsequences(setup, names)}
-      typedName={deletesSwarm ? setup.choices.name : null}
-      confirm="Undo setup"
-      destructive
-      note="Your settings will be kept, so you can run the setup again."
+      {...describeSetupUndo(setup.kind, setup.choices.name, servers)}
       busy={request.busy}
       error={request.error}
       errorTitle="The undo could not be started."
@@ -147,38 +141,4 @@ function UndoDialog({ onClose }: { readonly onClose: () => void }) {
       onClose={onClose}
     />
   )
-}
-
-function undoConsequences(
-  { kind, inside }: Setup,
-  names: ReadonlyMap<string, string>,
-): readonly Consequence[] {
-  const serverNames = inside.map((id) => names.get(id) ?? id)
-  const subject =
-    serverNames.length > 3 ? formatPlural(serverNames.length, 'server') : formatList(serverNames)
-  return [
-    ...(serverNames.length === 0
-      ? []
-      : [
-          {
-            tone: 'warn' as const,
-            text: `${subject} will leave the swarm.`,
-            detail: kind === 'join' ? 'Running tasks will be rescheduled on other nodes.' : '',
-          },
-        ]),
-    ...(kind === 'new' && serverNames.length > 0
-      ? [
-          {
-            tone: 'bad' as const,
-            text: 'The swarm will be deleted.',
-            detail: 'Everything deployed to the swarm will be lost.',
-          },
-        ]
-      : []),
-    {
-      tone: 'ok',
-      text: 'Docker will stay installed.',
-      detail: 'Any firewall rules that Swarmdeck added for the swarm ports will be removed.',
-    },
-  ]
 }
