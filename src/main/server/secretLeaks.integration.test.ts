@@ -36,6 +36,7 @@ const VISIBLE_MARKERS: Readonly<Record<string, readonly string[]>> = {
     'variable with a plain name',
     'unused variable',
     'webhook',
+    'rule command',
   ],
 }
 
@@ -44,7 +45,6 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'apps.ask': 'engine.notFound',
   'previews.shares': 'engine.notFound',
   'standalone.compose': 'host.noShell',
-  'alerts.testChannel': 'alert.undelivered',
   'backups.acceptSize': 'backup.notFound',
   'backups.files': 'backup.notFound',
   'backups.download': 'backup.notFound',

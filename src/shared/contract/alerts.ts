@@ -1,6 +1,6 @@
 // All clusters share one set of alert rules and channels. Only one Swarmdeck process evaluates them at a time.
 import { z } from 'zod'
-import { canSeeCluster } from '../access/access.ts'
+import { canSeeCluster, type Access } from '../access/access.ts'
 import {
   alert,
   alertChannel,
@@ -15,6 +15,10 @@ import { botToken } from '../state/channelEndpoint.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { toStackResources } from '../access/stackScope.ts'
+
+/** A command and its output can contain credentials, so they are only for callers who may edit the channel. */
+export const mayReadChannelCommands = ({ role, clusters }: Access): boolean =>
+  role === 'admin' && clusters === null
 
 export const alertsContract = {
   /** A cluster's open and recently resolved alerts, newest first. Emits on every change. */
@@ -51,6 +55,16 @@ export const alertsContract = {
     }),
     {
       clusters: 'none',
+      show: (all, access) => {
+        if (mayReadChannelCommands(access)) return all
+        // `page` can be a pasted sign-in link.
+        const channels = all.channels.map((each) => ({
+          ...each,
+          page: '',
+          ...(each.kind === 'command' && { target: '' }),
+        }))
+        return { ...all, channels }
+      },
     },
   ),
   /** How often a rule would have fired. The rule does not have to be saved. */

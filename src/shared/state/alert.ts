@@ -89,7 +89,10 @@ export const alertChannel = z.object({
   id: z.string(),
   name: z.string(),
   kind: z.enum(['email', 'ntfy', 'telegram', 'webhook', 'command']),
-  /** The recipients, chat ID or command line. For a webhook or ntfy, only the host, because the full URL is a secret. */
+  /**
+   * The recipients, chat ID or command line. For a webhook or ntfy, only the host, because the full URL is a secret.
+   * Only admins get the command line.
+   */
   target: z.string(),
   /** Webhooks and commands have none. */
   settings: channelSettings.optional(),

@@ -216,6 +216,20 @@ configs: { page: { file: page.txt } }
     name: 'chat',
     target: `${origin}/${mark('alertChannel')}`,
   })
+  await admin.alerts.addChannel({
+    kind: 'command',
+    name: 'script',
+    target: `echo ${mark('command channel')} && exit 1`,
+    page: `${origin}/#token=${mark('sign-in link')}`,
+  })
+  await admin.alerts.addChannel({ kind: 'command', name: 'log', target: `echo ${mark('command channel')}` })
+  await admin.automation.add({
+    connectionId,
+    name: 'Report',
+    on: false,
+    when: { kind: 'schedule', words: 'daily at 3', cron: '0 3 * * *', timeZone: 'UTC' },
+    actions: [{ kind: 'service.exec', service: 'shop_web', command: `echo ${mark('rule command')}` }],
+  })
   await admin.heartbeat.set({ url: `${origin}/${mark('heartbeat')}` })
   mark('webhook', (await admin.webhooks.renew({ connectionId })).secret)
   mkdirSync(join(app.home, 'backups'))

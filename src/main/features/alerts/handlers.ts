@@ -1,3 +1,4 @@
+import { mayReadChannelCommands } from '../../../shared/contract/alerts.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ChannelDraft } from '../../../shared/state/alert.ts'
@@ -55,7 +56,19 @@ export const alertsHandlers = (
     },
     removeChannel: async ({ id }) => alerts.removeChannel(id),
     setQuietHours: async ({ id, quiet }) => alerts.setQuietHours(id, quiet),
-    testChannel: async ({ id }) => ({ detail: await alerts.test(id) }),
+    testChannel: async ({ id }, { caller: { access } }) => {
+      const isCommand = alertStore
+        .settings()
+        .channels.some((each) => each.id === id && each.kind === 'command')
+      if (!isCommand || access === undefined || mayReadChannelCommands(access))
+        return { detail: await alerts.test(id) }
+      await alerts.test(id).catch(() => {
+        throw new AppError('alert.undelivered', 'The command failed.', {
+          hint: 'To see its output, send a test as an admin.',
+        })
+      })
+      return { detail: 'The command succeeded.' }
+    },
     findTelegramChats: ({ token }) => findTelegramChats(token, fetchUrl),
     mute: async ({ ids, until }) => alertStore.mute(ids, until),
   }

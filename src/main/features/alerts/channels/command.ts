@@ -32,5 +32,10 @@ export async function runCommand(command: string, { cluster, state, text, url }:
     : printed
   if (code === 0 && !stopped) return output === '' ? 'The command succeeded.' : output
   const outcome = stopped ? 'did not finish within 30 s' : `exited with code ${code ?? 'unknown'}`
+  // This error becomes an alert that viewers can read, and the output can repeat the command's credentials.
+  if (state !== 'test')
+    throw new AppError('alert.undelivered', `The command ${outcome}.`, {
+      hint: 'To see its output, send a test as an admin.',
+    })
   throw new AppError('alert.undelivered', `The command ${outcome}${output === '' ? '.' : `: ${output}`}`)
 }
