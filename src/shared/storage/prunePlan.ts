@@ -265,3 +265,6 @@ export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
     ]
     return lines.length === 0 ? [] : [`# on ${hostname}`, ...lines]
   })
+
+export const describePrune = ({ uncertain }: Pick<PruneOptions, 'uncertain'>): string =>
+  `No running task or kept revision needs these items. ${uncertain ? 'Images that are in no registry cannot be pulled again.' : 'Removed images will be pulled again when needed.'}`

@@ -143,6 +143,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     unreachableNodes: () => new Set(),
     newestImage: unexpected('the newest version of an image'),
     readHubDigest: async () => null,
+    keptImages: async () => [],
     imageUses: { record: () => {}, list: () => [] },
     unlockKeys: {
       save: unexpected('a key to save'),

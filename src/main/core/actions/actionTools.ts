@@ -69,6 +69,8 @@ export interface ActionTools {
   /** Creates a folder from `planHostFolders`. Does nothing if the path exists. */
   createMountFolder(folder: NewHostFolder, signal: AbortSignal): Promise<void>
   readonly imageUses: ImageUses
+  /** The images that rollbacks of stacks need, including removed stacks. */
+  keptImages(signal: AbortSignal): Promise<KeptImage[]>
   /**
    * Returns a registry that runs inside Swarmdeck. Nodes pull images from it through the connections that
    * Swarmdeck has opened to those nodes.
@@ -119,6 +121,12 @@ export interface ActionTools {
   readonly addAdvice?: (advice: Advice) => void
   /** Set if an automation rule started the action. */
   readonly imageRule?: ImageRule
+}
+
+export interface KeptImage {
+  readonly stack: string
+  readonly service: string
+  readonly image: string
 }
 
 /** If `caller` is omitted, actions are attributed to Swarmdeck itself. */

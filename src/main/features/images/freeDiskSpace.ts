@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { volumesConfirmation } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { planNodes, spaceCommands } from '../../../shared/storage/prunePlan.ts'
+import { describePrune, planNodes, spaceCommands } from '../../../shared/storage/prunePlan.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
@@ -28,7 +28,7 @@ export async function previewFreeSpace(
   return {
     subject: targetLabel,
     title: `Free ${formatPreciseBytes(bytes)} on ${targetLabel}?`,
-    intro: 'No running task needs these items. Removed images will be pulled again when needed.',
+    intro: describePrune(action),
     consequences: [
       ...plans.map(({ hostname, itemsToRemove, bytes: nodeBytes }) =>
         consequence(

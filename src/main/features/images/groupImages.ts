@@ -7,6 +7,7 @@ import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUsageStore.ts'
 import type { EngineContainer } from '../storage/index.ts'
 import type { EngineImage, NodeContents } from './nodeDiskUsage.ts'
+import type { KeptImage } from '../../core/actions/actionTools.ts'
 
 /** The images of a service's current spec and of its rollback spec. */
 export interface ServiceVersions {
@@ -18,6 +19,7 @@ export interface ServiceVersions {
 }
 export interface ImageUsageContext {
   readonly services: readonly ServiceVersions[]
+  readonly kept?: readonly KeptImage[]
   /** Names of the volumes that services mount. */
   readonly mounted: ReadonlySet<string>
   /** The recorded history of when each service last used each image. */
@@ -51,6 +53,9 @@ export function groupImages(
         : previous
     if (previousImage !== null) needsByImage.add(previousImage, { kind: 'previous', name })
   }
+  const currentImages = new Map(context.services.map(({ name, current }) => [name, current]))
+  for (const { service, image } of context.kept ?? [])
+    if (image !== currentImages.get(service)) needsByImage.add(image, { kind: 'previous', name: service })
   const lastUseByImage = new ImageIndex<string>()
   for (const { image, seenAt } of context.uses) lastUseByImage.add(image, seenAt)
   const limit = Math.max(MIN_LISTED_SERVICES_PER_NODE, Math.floor(MAX_LISTED_SERVICES / nodeResults.length))

@@ -53,7 +53,11 @@ async function startNode({
   const deps = stub<CleanupDeps>({
     engine,
     state: { services: new Map(), nodes: new Map([['n1', { id: 'n1', hostname: 'node1', state: 'ready' }]]) },
-    tools: { nodeHost: async () => fakeHost({ engine }), imageUses: { record: () => {}, list: () => [] } },
+    tools: {
+      nodeHost: async () => fakeHost({ engine }),
+      keptImages: async () => [],
+      imageUses: { record: () => {}, list: () => [] },
+    },
   })
   const everything = { uncertain: true, stopped: true, volumes: true, typedName: 'volumes', keepHours: 0 }
   const prune = stub<ActionOf<'image.prune'>>(

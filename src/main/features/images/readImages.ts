@@ -18,7 +18,9 @@ export interface ReadImagesDeps {
   /** The Docker client of a manager node. */
   readonly engine: Engine
   readonly state: ClusterState
-  readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses' | 'logins'>
+  readonly tools: Pick<ActionTools, 'nodeHost' | 'imageUses' | 'logins' | 'keptImages'>
+  /** Set if the user selected the images. Otherwise, nothing could delete the builds of a removed stack. */
+  readonly ignoresRemovedStacks?: boolean
 }
 
 /**
@@ -44,6 +46,10 @@ export async function* readImages(
     signal,
   )
   const services = serviceDetails.map(({ versions }) => versions)
+  const liveStacks = new Set([...state.services.values()].map(({ stack }) => stack))
+  const kept = (await tools.keptImages(signal)).filter(
+    ({ stack }) => !deps.ignoresRemovedStacks || liveStacks.has(stack),
+  )
   const mounted = new Set(serviceDetails.flatMap(({ mounts }) => mounts.map(({ volume }) => volume)))
   const nameOf = (id: string): string => state.services.get(id)?.name ?? id
   const names = { service: (id: string) => state.services.get(id), nodeName: hostnameIn(state) }
@@ -63,7 +69,7 @@ export async function* readImages(
   }
   for await (const results of queryNodes(query, signal)) {
     recordUses(results)
-    const context: ImageUsageContext = { services, mounted, uses: tools.imageUses.list(swarmId) }
+    const context: ImageUsageContext = { services, kept, mounted, uses: tools.imageUses.list(swarmId) }
     yield {
       ...groupImages(results.found, context),
       nodes: [...results.readings],

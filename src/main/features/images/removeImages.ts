@@ -56,7 +56,12 @@ export async function previewRemoval(
   action: RemoveImagesAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const inventory = await readAllImages(deps, [...deps.state.nodes.values()], false, signal)
+  const inventory = await readAllImages(
+    { ...deps, ignoresRemovedStacks: true },
+    [...deps.state.nodes.values()],
+    false,
+    signal,
+  )
   const rows = findSelectedImages(inventory, action)
   const plans = planRemovals(inventory, action)
   const subject =
@@ -137,7 +142,9 @@ export async function removeImages(deps: CleanupDeps, action: RemoveImagesAction
   const nodes = [...deps.state.nodes.values()].filter(({ state }) => state === 'ready')
   return {
     target: { kind: 'image', id: null, name },
-    follow: pruneNodes(deps, nodes, (inventory) => planRemovals(inventory, action)),
+    follow: pruneNodes({ ...deps, ignoresRemovedStacks: true }, nodes, (inventory) =>
+      planRemovals(inventory, action),
+    ),
     warnings: [],
     undo: null,
     action,

@@ -31,6 +31,8 @@ import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevisio
 import { watchUnfinishedDeploys } from './revisions/unfinishedDeploys.ts'
 import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { listKeptImages } from './revisions/keptImages.ts'
+import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
 export { listLinkedNodes, readNodeImages } from './build/locateImages.ts'
 export { hasStackServices }
@@ -188,7 +190,19 @@ export function createStacksFeature(
         run: (signal) => sharedHistory.maintain(signal),
       }),
     actions: bindTools(stackActions, (tools): StackActionTools => ({ ...tools, stacks })),
-    tools: ({ id }: ActionTools['connection']): Pick<ActionTools, 'stackFile' | 'findVolumes'> => ({
+    tools: ({
+      id,
+    }: ActionTools['connection']): Pick<ActionTools, 'stackFile' | 'findVolumes' | 'keptImages'> => ({
+      keptImages: async (signal) => {
+        const { info, services } = await clusters.get(id).feed.synced(signal)
+        const swarmId = info?.swarmId ?? ''
+        const live = new Set([...services.values()].flatMap(({ stack }) => stack ?? []))
+        await sharedHistory.syncRemoved(id, live, signal)
+        const names = [...live, ...stacks.revisions.newest(swarmId).map(({ stack }) => stack)]
+        const kept = await listKeptImages(stacks, { connectionId: id, swarmId }, names, signal)
+        // A removed stack keeps only the images that cannot be pulled again.
+        return kept.filter(({ stack, image }) => live.has(stack) || isLocalImage(image))
+      },
       stackFile: stackFileTools(stacks),
       findVolumes: async (names, nodeIds, signal) => {
         const request = { volumes: new Set(names), ports: new Set<string>(), nodeIds }

@@ -5,6 +5,7 @@ import { useEffect, useMemo, useState } from 'react'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { allNodes, volumesConfirmation } from '../../../shared/actions/images.ts'
 import {
+  describePrune,
   planNodes,
   spaceCommands,
   defaultPruneOptions,
@@ -105,7 +106,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
       intro={
         isScheduled
           ? 'Each scheduled cleanup will remove the selected item types. The list shows what would be removed right now.'
-          : 'No running task needs these items. Removed images will be pulled again when needed.'
+          : describePrune(options)
       }
       commands={isScheduled ? commandLine(createAction('')) : commands}
       consequences={[

@@ -98,7 +98,8 @@ test.each([
     stub({
       clusterState: async () => ({ nodes: byId([nodeOf('node1')]) }),
       nodeHost: fail,
-      stacks: { revisions: { newest: () => [], listAll: () => [] } },
+      connection: { id: 'lab' },
+      stacks: { history: { sync: async () => {} }, revisions: { newest: () => [], listAll: () => [] } },
     }),
     stub({ engine: isManager ? fail : async () => fake.engine }),
     new AbortController().signal,

@@ -7,7 +7,7 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { pruneLocalImages } from '../../images/index.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
-import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
+import { listKeptImages } from '../revisions/keptImages.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { labelKeyOf } from '../../../../shared/swarm/constraintMatch.ts'
 import { summarizeSpec } from '../../services/index.ts'
@@ -27,18 +27,24 @@ export async function* withPrunedBuilds(
     // Services of other stacks count too, because a duplicate shares its images with the original.
     const live = await readLiveSwarm(engine, signal, { configs: [] })
     const name = buildRepositoryOf(stack)
-    const { history, revisions: store } = tools.stacks
     // Stacks such as `my_app` and `my-app` share a repository.
-    const others = new Set(
-      [...live.services, ...store.newest(swarmId)].flatMap(({ stack: other }) =>
-        other && other !== stack && buildRepositoryOf(other) === name ? other : [],
+    const others = [
+      ...[...live.services, ...tools.stacks.revisions.newest(swarmId)].filter(
+        (each) => each.stack && buildRepositoryOf(each.stack) === name,
       ),
+      ...live.services.filter(
+        ({ spec }) => parseBuiltImage(imageOf(spec))?.repository === localImageName(name),
+      ),
+    ].flatMap((each) => each.stack ?? [])
+    const kept = await listKeptImages(
+      tools.stacks,
+      { connectionId: tools.connection.id, swarmId },
+      [stack, ...others],
+      signal,
     )
-    for (const other of others) await history.sync(tools.connection.id, other, signal)
-    const revisions = [stack, ...others].flatMap((each) => selectKeptRevisions(store.listAll(swarmId, each)))
     const users = [...live.services, ...(live.oneOffs ?? [])]
     const images = new Set([
-      ...revisions.flatMap(({ document }) => Object.values(document.images)),
+      ...kept.map(({ image }) => image),
       ...users.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
     ])
     // Swarm would stop a task whose node loses a label that its service requires.
