@@ -41,6 +41,8 @@ export interface StackDraft {
   readonly baseBeforeDeploy?: string | undefined
   /** True if the files are still as they came from their source, so replacing them loses nothing. */
   readonly isUnedited?: boolean | undefined
+  /** Keeps an unedited draft when the editor closes, because it has choices or variables that no revision has. */
+  readonly hasChoices?: boolean | undefined
   /** The domains of a project that has no revision yet. */
   readonly domains?: DomainValues | undefined
   /** The parts of a pasted Docker command that the files lack. */

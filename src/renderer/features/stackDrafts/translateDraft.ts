@@ -75,6 +75,14 @@ export function hasEdits({ source, translation }: StackDraft): boolean {
   )
 }
 
+/** Whether the draft has an edited file that none of `known` has. */
+export function hasFileEdits(draft: StackDraft, known: readonly (StackSource | undefined)[]): boolean {
+  const written = new Set(draft.translation?.result.files.map(({ path }) => path))
+  const isKnown = ({ path, text }: StackSource['files'][number]): boolean =>
+    known.some((source) => source && findSourceFile(source, path)?.text === text)
+  return draft.source.files.some((file) => !isKnown(file) && (!written.has(file.path) || hasEdits(draft)))
+}
+
 export const isTranslationStale = (draft: StackDraft): boolean =>
   draft.translation !== undefined && draft.translation.inputs !== describeInputs(draft)
 

@@ -30,12 +30,16 @@ function EditorRoutes({ to }: { readonly to: string }) {
   const open = useEffectEvent(() => void navigate(to))
   useEffect(() => open(), [])
   return (
-    <Routes>
-      <Route path="/c/:connectionId/deploy" element={<DeployPage />} />
-      <Route path="/c/:connectionId/stacks/+new" element={<StackEditorPage />} />
-      <Route path="/c/:connectionId/stacks/:stack/edit" element={<StackEditorPage />} />
-      <Route path="*" element={<p>elsewhere</p>} />
-    </Routes>
+    <>
+      <button onClick={() => void navigate(-1)}>Browser back</button>
+      <button onClick={() => void navigate(1)}>Browser forward</button>
+      <Routes>
+        <Route path="/c/:connectionId/deploy" element={<DeployPage />} />
+        <Route path="/c/:connectionId/stacks/+new" element={<StackEditorPage />} />
+        <Route path="/c/:connectionId/stacks/:stack/edit" element={<StackEditorPage />} />
+        <Route path="*" element={<p>elsewhere</p>} />
+      </Routes>
+    </>
   )
 }
 
@@ -171,21 +175,6 @@ describe('an existing stack', () => {
     expect(screen.getByText(/Secrets hold no value/)).toBeVisible()
   })
 
-  it('replaces a draft with the latest files from Git, and offers undo', async () => {
-    drafts.set(key, { name: 'shop', source: source('services: {a: {image: mine}}') })
-    const newest = source('services: {a: {image: theirs}}')
-    const answers = {
-      ...deployed,
-      'stacks.plan': () => plan(),
-      'stacks.newestFiles': () => ({ source: newest, conflicts: [] }),
-    }
-    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', answers)
-    expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
-    expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
-    await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
-    await expectDraft(key, { source: source('services: {a: {image: mine}}') })
-  })
-
   it('plans the latest files only after each conflict is resolved', async () => {
     const conflict = { id: 'a', file: 'compose.yml', key: 'services.a.image', ours: 'mine', theirs: null }
     const merged = source('services: {}')
@@ -238,6 +227,57 @@ describe('an existing stack', () => {
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
     )
+  })
+
+  describe.each(['project', 'newest'])('with files=%s', (files) => {
+    const git = { url: '/srv/shop', ref: 'main', path: '', commit: 'a'.repeat(40) }
+    const withImage = (image: string) => ({ ...source(`services: {a: {image: ${image}}}`), git })
+    const [old, latest, mine] = [withImage('old'), withImage('latest'), withImage('mine')]
+    const url = `/c/c1/stacks/shop/edit?step=plan&files=${files}`
+    const answers: FakeHandlers = {
+      ...deployed,
+      'stacks.revision': () => ({ revision: revision(), source: old, plan: null }),
+      'stacks.plan': () => plan(),
+      'stacks.newestFiles': () => ({ source: latest, conflicts: [] }),
+    }
+
+    it('asks before the latest files replace undeployed edits', async () => {
+      drafts.set(key, { name: 'shop', source: mine, base: revision().id })
+      const view = renderEditor(url, answers)
+      const discard = await screen.findByRole('button', { name: 'Discard and continue' })
+      expect(drafts.get(key)).toMatchObject({ source: mine })
+      await userEvent.click(discard)
+      expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
+      expect(view.inputsOf('stacks.plan').at(-1)).toMatchObject({ source: latest })
+      await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
+      await expectDraft(key, { source: mine })
+    })
+
+    it('does not ask if the draft was deployed', async () => {
+      drafts.set(key, { name: 'shop', source: old, base: revision().id })
+      renderEditor(url, answers)
+      expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
+    })
+
+    it.each([
+      [[]],
+      [[{ id: 'a', file: 'compose.yml', key: 'services.a.image', ours: 'mine', theirs: null }]],
+    ])('shows the same plan after Back and Forward, with the conflicts %j', async (conflicts) => {
+      const view = renderEditor(url, {
+        ...answers,
+        'stacks.newestFiles': () => ({ source: latest, conflicts }),
+      })
+      if (conflicts.length > 0) {
+        await userEvent.click(await screen.findByRole('radio', { name: 'Use the repository’s version' }))
+        await userEvent.click(screen.getByRole('button', { name: 'Review and deploy' }))
+      }
+      await screen.findByRole('status', { name: 'Plan summary' })
+      await userEvent.click(screen.getByRole('button', { name: 'Browser back' }))
+      await screen.findByText('elsewhere')
+      await userEvent.click(screen.getByRole('button', { name: 'Browser forward' }))
+      await screen.findByRole('status', { name: 'Plan summary' })
+      expect(view.inputsOf('stacks.plan').at(-1)).toMatchObject({ source: latest })
+    })
   })
 
   it('can undo discarding a draft', async () => {

@@ -31,7 +31,7 @@ import { isSameSource, stackDraftKey, startDraft, type StackDraft } from '../../
 import { StackEditorSteps } from './StackEditorSteps.tsx'
 import { startingSourceQuery } from '../../stackDrafts/initialStackSource.ts'
 import { readOrigin } from '../../stackDrafts/readOrigin.ts'
-import { hasEdits } from '../../stackDrafts/translateDraft.ts'
+import { hasFileEdits } from '../../stackDrafts/translateDraft.ts'
 import classes from './Editor.module.css'
 
 export function StackEditorPage() {
@@ -128,7 +128,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   // Files that were only fetched for a plan are not worth keeping.
   useEffect(
     () => () => {
-      if (draft.get().value?.isUnedited === true) draft.replace(null)
+      const { isUnedited, hasChoices } = draft.get().value ?? {}
+      if (isUnedited && !hasChoices) draft.replace(null)
     },
     [draft],
   )
@@ -143,8 +144,10 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const domains = value?.domains && (starting?.revision ? { ...value.domains, rows: [] } : value.domains)
   const isOutdated = value?.base !== undefined && starting !== null && value.base !== starting.version
   const showDraft = () => void navigate(address.editStack(connectionId, stack))
-  const wantsProject = search.get('files') === 'project'
-  const wantsNewest = wantsProject || search.get('files') === 'newest'
+  // `read` stays in the address, so that Back and Forward read the files again if their draft is gone.
+  const wanted = search.get('files') ?? (state.isLoaded && value === null ? search.get('read') : null)
+  const wantsProject = wanted === 'project'
+  const wantsNewest = wantsProject || wanted === 'newest'
   const [merge, setMerge] = useState<{ from?: GitLocation; choices?: ConflictChoices }>({})
   const locationKey = useLocation().key
   const latestFilesQuery = useQuery({
@@ -167,6 +170,12 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     refetchOnWindowFocus: false,
     retry: false,
   })
+  const losesEdits = (read: Pick<StackDraft, 'source'> | null | undefined): boolean => {
+    if (!read || value === null || value.isUnedited) return false
+    if (starting !== null && isSameSource(value.source, starting.source)) return false
+    // `readOrigin` keeps the choices and variables.
+    return !wantsProject || isOutdated || hasFileEdits(value, [read.source, starting?.source])
+  }
   // Replaces the draft with the latest files from Git, the template or the project's folder.
   const replaceFiles = async (read: Pick<StackDraft, 'source' | 'translation'> | null) => {
     const next = read && {
@@ -175,22 +184,27 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       translation: read.translation,
       domains,
       isUnedited: true,
+      hasChoices:
+        merge.choices !== undefined ||
+        (wantsProject && value !== null && (value.hasChoices ?? !value.isUnedited)),
     }
-    // `readOrigin` keeps the choices and variables, so there is nothing to undo.
-    if (next && wantsProject && value?.translation && !hasEdits(value) && !isOutdated) draft.replace(next)
-    else if (next) await startDraft(draft, next, showDraft)
+    if (next && losesEdits(read)) await startDraft(draft, next, showDraft)
+    else if (next) draft.replace(next)
+    if (next && wanted !== null) search.set('read', wanted)
+    else search.delete('read')
     setMerge({})
     search.delete('files')
     setSearch(search, { replace: true })
   }
   const conflicts = (wantsNewest && latestFilesQuery.data?.conflicts) || []
   const hasConflicts = conflicts.some(({ id }) => merge.choices?.[id] === undefined)
+  const asksToDiscard = wantsNewest && !hasConflicts && losesEdits(latestFilesQuery.data)
   useEffect(() => {
-    if (wantsNewest && latestFilesQuery.data !== undefined && !hasConflicts)
+    if (wantsNewest && latestFilesQuery.data !== undefined && !hasConflicts && !asksToDiscard)
       void replaceFiles(latestFilesQuery.data)
-    // Run this effect only when newly fetched files arrive.
+    // Run this effect only when newly fetched files arrive, or the deployed files show that nothing is lost.
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [latestFilesQuery.data])
+  }, [latestFilesQuery.data, asksToDiscard])
   const gitOrigin = useGitOrigin(connectionId, stack)
   const wantsSource = search.get('files') === 'source' && gitOrigin !== null
   const activeQuery = wantsNewest ? latestFilesQuery : sourceQuery
@@ -201,7 +215,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       <DetailPage
         head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
         loading={
-          wantsSource || hasConflicts || activeQuery.error !== null
+          wantsSource || hasConflicts || asksToDiscard || activeQuery.error !== null
             ? null
             : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`
         }
@@ -219,6 +233,30 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
             )
           }
         />
+        {asksToDiscard && !sourceQuery.isPending && (
+          <DetailBody>
+            <AttentionNotice
+              tone="warn"
+              title={`${stack} has undeployed changes`}
+              actions={
+                <>
+                  <Button size="xs" variant="default" onClick={showDraft}>
+                    Open my draft
+                  </Button>
+                  <Button
+                    size="xs"
+                    variant="default"
+                    onClick={() => void replaceFiles(latestFilesQuery.data ?? null)}
+                  >
+                    Discard and continue
+                  </Button>
+                </>
+              }
+            >
+              The latest files would replace your draft. To keep your changes, deploy the draft first.
+            </AttentionNotice>
+          </DetailBody>
+        )}
         {hasConflicts && (
           <DetailBody>
             <MergeConflictsForm
@@ -236,7 +274,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               initial={{ url: gitOrigin.url, ref: gitOrigin.ref, path: gitOrigin.path }}
               onSubmit={async (from) => {
                 const latest = await client.stacks.newestFiles({ connectionId, stack, from })
-                if (latest.conflicts.length === 0) return replaceFiles(latest)
+                if (latest.conflicts.length === 0 && !losesEdits(latest)) return replaceFiles(latest)
                 setMerge({ from })
                 search.set('files', 'newest')
                 setSearch(search, { replace: true })
@@ -311,7 +349,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
               source: value.source,
               translation: value.translation,
               domains,
-              isUnedited: value.translation === undefined ? value.isUnedited : undefined,
+              isUnedited: value.isUnedited,
+              hasChoices: value.translation !== undefined || value.hasChoices,
               baseBeforeDeploy: value.base,
             },
             operation,
