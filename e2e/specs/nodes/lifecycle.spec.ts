@@ -66,7 +66,8 @@ test(
     await expect(routeDialog).toBeHidden(longTimeout)
     await expect(node.connection).toContainText(`ops@${machines.address('node3')}`)
     await expect(node.state).toContainText('Ready')
-    await node.connection.getByRole('button', { name: 'Remove custom route' }).click()
+    await node.connection.getByRole('button', { name: 'Remove custom route…' }).click()
+    await node.connection.page().getByRole('button', { name: 'Remove route' }).click()
     await expect(node.connection).toContainText(`root@${machines.address('node3')}`)
 
     await node.choose('Remove…')

@@ -293,6 +293,21 @@ export const changeApp = describeAction(
      */
     asksCertificates: z.literal(true).optional(),
     ...settingsFields,
+    /**
+     * The values that the caller started from. For each field here, only the entries that differ from it are
+     * changed, so that entries that someone else has changed since then stay.
+     */
+    from: z
+      .object({
+        env: z.record(z.string(), z.string()),
+        secrets: z.array(z.string()),
+        volumes: z.array(z.object({ name: z.string(), path: z.string() })),
+        networks: z.array(z.string()),
+        buildSecrets: z.record(z.string(), z.literal('')),
+        address: appAddress,
+      })
+      .partial()
+      .optional(),
     acceptDataLoss,
     acceptOutage,
   }),
@@ -307,7 +322,10 @@ export const changeApp = describeAction(
         'change settings',
       ),
     commands: () => [],
-    withoutSecrets: maskSecretFields,
+    withoutSecrets: ({ from, ...request }) => ({
+      ...maskSecretFields(request),
+      ...(from && { from: { ...from, ...(from.env && { env: maskValues(from.env) }) } }),
+    }),
   },
 )
 

@@ -31,6 +31,7 @@ import { certificateRetryLabel } from './proxy/certificateRetrier.ts'
 import { readProxyVariables } from './proxyVariables.ts'
 import type { AppTools } from './appTools.ts'
 import { chooseBuildNode } from '../images/index.ts'
+import { mergeSettings } from './mergeSettings.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 
@@ -76,13 +77,20 @@ function findStaleBuildVariables(
 /** Throws AppError `engine.notFound` if the app does not exist, or `input.invalid` if a setting is invalid. */
 export async function planSettingsChange(
   engine: Engine,
-  action: ChangeApp,
+  request: ChangeApp,
   tools: ActionTools,
   hashPassword: (password: string) => Promise<string>,
   signal: AbortSignal,
-): Promise<{ readonly apply: (spec: RawSpec) => RawSpec; readonly pinnedTo: string }> {
-  const { app } = action
+): Promise<{
+  readonly apply: (spec: RawSpec) => RawSpec
+  readonly pinnedTo: string
+  readonly merged: ChangeApp
+}> {
+  const { app } = request
   const state = await tools.clusterState(signal)
+  const action = request.from
+    ? mergeSettings(request, (await readService(engine, app, signal)).Spec, state)
+    : request
   const isCanaryRunning = hasCanary(state, app)
   if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined))
     throw canaryConflictError(app)
@@ -122,7 +130,7 @@ export async function planSettingsChange(
       : specWithHealthCheck
     return isCanaryRunning ? specWithHealthCheck : withoutWeight(withCertificateRetry, app)
   }
-  return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '' }
+  return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '', merged: action }
 }
 
 /** Settings that cannot change while a canary is running, because both versions would need the change. */
@@ -162,7 +170,7 @@ export async function previewChange(
 ): Promise<PreviewBody> {
   const { Spec: spec } = await readService(engine, action.app, signal)
   // The password hash does not affect the preview, so skip computing it.
-  const { apply, pinnedTo } = await planSettingsChange(
+  const { apply, pinnedTo, merged } = await planSettingsChange(
     engine,
     action,
     skipMountChecks(tools),
@@ -171,7 +179,7 @@ export async function previewChange(
   )
   const after = apply(spec)
   const { networks } = await tools.clusterState(signal)
-  const unbuilt = findStaleBuildVariables(action, recordOf(action, spec), spec)
+  const unbuilt = findStaleBuildVariables(merged, recordOf(action, spec), spec)
   return {
     title: `Change settings of ${action.app}?`,
     intro: '',
@@ -206,8 +214,14 @@ export async function changeAppSettings(
   tools: AppTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  const { apply } = await planSettingsChange(engine, action, tools, (password) => hash(password, 10), signal)
-  if (action.buildSecrets !== undefined) await tools.buildSecrets.save(action.app, action.buildSecrets)
+  const { apply, merged } = await planSettingsChange(
+    engine,
+    action,
+    tools,
+    (password) => hash(password, 10),
+    signal,
+  )
+  if (merged.buildSecrets !== undefined) await tools.buildSecrets.save(action.app, merged.buildSecrets)
   const change = {
     apply: (service: RawService): RawSpec =>
       apply(action.port === undefined ? service.Spec : withAssignedPorts(service)),

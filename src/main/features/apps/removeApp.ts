@@ -60,12 +60,18 @@ export async function previewRemoval(
   const usedVolumes = services.flatMap(({ data }) => data.localVolumes)
   const keptVolumes = usedVolumes.filter((name) => !volumes.some((each) => each.name === name))
   const record = readAppRecord(services[0].labels)
+  const databases = databasesOf(app, state.services.values())
   const tasks = services.reduce((sum, { running }) => sum + running, 0)
   return {
     title: `Remove ${app}?`,
-    intro: isPreview
-      ? 'The preview will be permanently removed. Its branch will be kept.'
-      : 'The app, its settings and its versions will be permanently removed.',
+    intro: [
+      isPreview
+        ? 'The preview will be permanently removed. Its branch will be kept.'
+        : 'The app, its settings and its versions will be permanently removed.',
+      ...databases.map(
+        ({ service: { name } }) => `The database ${name} will keep running and keep its data.`,
+      ),
+    ].join(' '),
     consequences: [
       consequence('hold', `${pluralize(tasks, 'task')} will be stopped.`),
       consequence('hold', 'The images of all versions will be removed from the nodes.'),
@@ -89,11 +95,11 @@ export async function previewRemoval(
       ...(keptVolumes.length === 0
         ? []
         : [consequence('ok', `${formatList(keptVolumes)} will be kept, including all data.`)]),
-      ...databasesOf(app, state.services.values()).map(({ service: { name } }) =>
+      ...databases.map(({ service: { name } }) =>
         consequence(
-          'hold',
-          `The database ${name} will keep running and keep its data.`,
-          'You can attach the database to another app. To remove the database, open its service and go to the “Database” tab.',
+          'idle',
+          `You can attach ${name} to another app.`,
+          'To remove it, open its service and go to the “Database” tab.',
         ),
       ),
       consequence(

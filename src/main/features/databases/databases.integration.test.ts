@@ -72,10 +72,8 @@ test('an image of the same major version is a plain update', async () => {
 })
 
 test('the preview of removing an app mentions that its database is kept', async () => {
-  const { consequences } = await demo.preview({ kind: 'app.remove', app: add.app })
-  expect(consequences.map(({ text }) => text)).toContain(
-    'The database orders will keep running and keep its data.',
-  )
+  const { intro } = await demo.preview({ kind: 'app.remove', app: add.app })
+  expect(intro).toContain('The database orders will keep running and keep its data.')
 })
 
 const record = {

@@ -10,6 +10,7 @@ import type { FormState } from '../../ui/form/useFormState.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { SMTP_PORTS, type ChannelValues } from './channelValues.ts'
 import classes from './Alerts.module.css'
+import { ValueInput } from '../../ui/form/ValueInput.tsx'
 
 interface FieldsProps {
   readonly form: FormState<ChannelValues, unknown>
@@ -156,7 +157,7 @@ const WebhookFields = ({ form, saved }: FieldsProps) => (
 )
 
 const CommandFields = ({ form }: FieldsProps) => (
-  <TextInput
+  <ValueInput
     label="Command"
     description="Runs on the same computer as Swarmdeck. The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER."
     {...form.text('target')}

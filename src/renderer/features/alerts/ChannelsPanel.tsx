@@ -14,6 +14,7 @@ import { openChannelForm } from './ChannelForm.tsx'
 import { QuietHoursForm } from './QuietHoursForm.tsx'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
+import { confirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
 
 export interface ChannelsPanelProps {
   readonly channels: readonly AlertChannel[]
@@ -79,14 +80,14 @@ function Channel({ channel, hasHost, onEdit }: ChannelProps) {
   const isTemporary = hasCredentials && usable && host === undefined && app.data?.secrets.persistent === false
   const test = useMutation({ mutationFn: () => client.alerts.testChannel({ id }) })
   const remove = useRuleChange(() => client.alerts.removeChannel({ id }))
-  const error = test.error ?? remove.error
+  const { error } = test
   return (
     <li className={classes.channel}>
       <div className={classes.rule}>
         <div className={classes.ruleText}>
           <strong>{name}</strong>
           <span>
-            {TARGET_PREFIXES[kind]} <code>{target}</code>
+            {TARGET_PREFIXES[kind]} {target !== '' && <code>{target}</code>}
             {hasHost && `, sent by ${host ?? 'this computer'}`}
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
             {quiet?.timeZone !== undefined && ` (${quiet.timeZone})`}
@@ -132,10 +133,16 @@ function Channel({ channel, hasHost, onEdit }: ChannelProps) {
         <Button
           size="xs"
           variant="default"
-          loading={remove.isPending}
-          onClick={() => remove.mutate(undefined)}
+          aria-label={`Remove ${name}`}
+          onClick={() =>
+            confirmRemoval(`Remove ${name}?`, {
+              intro: `${name} will get no more alerts, and its ${kind === 'command' ? 'command' : credentials} will be deleted.`,
+              confirm: 'Remove channel',
+              remove: () => remove.mutateAsync(undefined),
+            })
+          }
         >
-          Remove
+          Remove…
         </Button>
       </div>
       {error !== null && <ErrorNotice error={errorData(error)} />}

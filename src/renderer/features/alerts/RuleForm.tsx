@@ -1,14 +1,16 @@
 // Edits an alert rule: its condition, duration, scope and channels.
 import { Button, Checkbox, MultiSelect, NumberInput, Select, TagsInput, TextInput } from '@mantine/core'
+import { useState } from 'react'
+import { mergeFields, mergeLists } from '../../../shared/util/mergeEdits.ts'
 import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { errorData } from '../../api/keepStreamOpen.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
 import { FINDING_LABELS, SELF_MONITORING_LABELS } from './ruleLabels.ts'
 import { useRuleChange } from './useAlerts.ts'
+import { ConfirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
 
 export interface RuleFormProps {
   /** The cluster whose history is used to preview the rule. */
@@ -101,10 +103,24 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
     })
   const form = useFormState({ initial: toValues(rule), validate: validateRule, showErrors: 'afterSubmit' })
   const { kind } = form.values
-  const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next), onClose)
+  const save = useRuleChange(async (next: AlertRule) => {
+    const current = (await client.alerts.rules()).rules.find(({ id }) => id === rule.id) ?? rule
+    const subscribed = mergeLists(current.channels, rule.channels, next.channels)
+    await client.alerts.saveRule({ ...mergeFields(current, rule, next), channels: subscribed })
+  }, onClose)
+  const [isRemoving, setRemoving] = useState(false)
   const remove = useRuleChange(() => client.alerts.removeRule({ id: rule.id }), onClose)
   const metric = METRIC_CHOICES[kind]
   const preview = validateRule({ ...form.values, name: 'preview', channels: [] }).data
+  if (isRemoving)
+    return (
+      <ConfirmRemoval
+        intro={`“${rule.name}” will be removed for all clusters. To keep its settings, turn it off instead.`}
+        confirm="Remove rule"
+        remove={() => remove.mutateAsync(undefined)}
+        onClose={() => setRemoving(false)}
+      />
+    )
   return (
     <DialogForm
       form={form}
@@ -115,16 +131,8 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       note="Rules apply to all clusters."
       extraButton={
         !isNew && (
-          <Button
-            variant="default"
-            size="md"
-            color="red"
-            loading={remove.isPending}
-            onClick={() =>
-              remove.mutate(undefined, { onError: (error) => form.setFailure(errorData(error)) })
-            }
-          >
-            Remove
+          <Button variant="default" size="md" color="red" onClick={() => setRemoving(true)}>
+            Remove…
           </Button>
         )
       }

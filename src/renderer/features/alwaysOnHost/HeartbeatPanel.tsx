@@ -15,6 +15,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './AlwaysOn.module.css'
+import { confirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
 
 export const HEARTBEAT_KEY = ['heartbeat'] as const
 const POLL_INTERVAL_MS = 5_000
@@ -68,7 +69,12 @@ export function HeartbeatPanel() {
     },
     onSettled,
   })
-  const remove = useMutation({ mutationFn: () => client.heartbeat.remove(), onError: notifyError, onSettled })
+  const remove = () =>
+    confirmRemoval('Remove the heartbeat?', {
+      intro: 'The pings will stop, and the saved URL will be deleted.',
+      confirm: 'Remove heartbeat',
+      remove: () => client.heartbeat.remove().then(onSettled),
+    })
   const { data } = heartbeat
   const isOnHost = host.state !== 'none' && (!data || data.isOnHost === true)
   if (isOnHost && (host.state === 'unreachable' || host.state === 'outdated'))
@@ -113,13 +119,8 @@ export function HeartbeatPanel() {
               <Button variant="default" loading={test.isPending} onClick={() => test.mutate()}>
                 Send a test
               </Button>
-              <Button
-                variant="subtle"
-                color="gray"
-                loading={remove.isPending}
-                onClick={() => remove.mutate()}
-              >
-                Remove heartbeat
+              <Button variant="subtle" color="gray" onClick={remove}>
+                Remove heartbeat…
               </Button>
             </div>
           </>

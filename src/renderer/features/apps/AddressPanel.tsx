@@ -131,7 +131,10 @@ function AddressDialog({ connectionId, app, address, hasTraefik, control }: Addr
   const form = useFormState({
     initial,
     validate: (values) =>
-      validateSettings(app, { address: { ...toAddress(values), password: values.password } }),
+      validateSettings(app, {
+        address: { ...toAddress(values), password: values.password },
+        from: { address },
+      }),
   })
   const { domains, user, password } = form.values
   const newAddress = toAddress(form.values)

@@ -1,5 +1,5 @@
 // Shows an app's pending commits and its auto-deploy settings.
-import { Button, Switch, TextInput } from '@mantine/core'
+import { Button, Switch } from '@mantine/core'
 import { pendingCommits } from '../../../shared/apps/appStateLabels.ts'
 import type { App } from '../../../shared/model/apps/app.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
@@ -27,6 +27,7 @@ import {
   useRunWithoutConfirm,
   useRunningOperation,
 } from './useApps.ts'
+import { ValueInput } from '../../ui/form/ValueInput.tsx'
 
 interface AutoDeployPanelProps {
   readonly app: App
@@ -194,7 +195,7 @@ function PreDeployDialog({ connectionId, app, control }: PreDeployDialogProps) {
       action={form.data}
       isReady={form.values.before.trim() !== app.before}
     >
-      <TextInput
+      <ValueInput
         label="Command"
         description="Runs once before each deploy, with the new image and the app’s environment and networks. If the command fails, the previous version keeps running."
         placeholder="npm run migrate"

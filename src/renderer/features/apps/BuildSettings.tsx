@@ -10,7 +10,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { KeyValueEditor, type KeyValue } from '../../ui/form/KeyValueEditor.tsx'
 import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { SettingsForm, validateSettings } from './SettingsForm.tsx'
+import { getEditedSettings, SettingsForm, validateSettings } from './SettingsForm.tsx'
 
 export function BuildSettings({ app }: { readonly app: App }) {
   const connectionId = useConnectionId()
@@ -46,24 +46,21 @@ interface BuildDialogProps {
 }
 
 function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
-  const [initialSecrets] = useState<readonly KeyValue[]>(() =>
-    app.buildSecrets.map((key) => ({ key, value: '' })),
-  )
+  const [initial] = useState(() => ({
+    buildOn: app.buildOn,
+    registry: app.registry,
+    target: app.target ?? '',
+    secrets: app.buildSecrets.map((key) => ({ key, value: '' })) as readonly KeyValue[],
+  }))
+  const toSettings = ({ secrets, target, ...settings }: typeof initial) => ({
+    ...settings,
+    target: target.trim(),
+    buildSecrets: Object.fromEntries(secrets.map(({ key, value }) => [key, value])),
+  })
   const form = useFormState({
-    initial: {
-      buildOn: app.buildOn,
-      registry: app.registry,
-      target: app.target ?? '',
-      secrets: initialSecrets,
-    },
-    validate: ({ secrets, target, ...settings }) =>
-      validateSettings(app.name, {
-        ...settings,
-        target: target.trim(),
-        ...(secrets !== initialSecrets && {
-          buildSecrets: Object.fromEntries(secrets.map(({ key, value }) => [key, value])),
-        }),
-      }),
+    initial,
+    validate: (values) =>
+      validateSettings(app.name, getEditedSettings(toSettings(initial), toSettings(values)) ?? {}),
   })
   const { secrets } = form.values
   return (
@@ -71,8 +68,8 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       connectionId={connectionId}
       control={control}
       action={form.data}
-      masked={secrets === initialSecrets ? {} : { buildSecrets: {} }}
-      isReady={form.isDirty || secrets !== initialSecrets}
+      masked={secrets === initial.secrets ? {} : { buildSecrets: {} }}
+      isReady={form.isDirty || secrets !== initial.secrets}
     >
       <Select
         label="Build node"

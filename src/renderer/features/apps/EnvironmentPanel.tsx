@@ -24,7 +24,7 @@ import { useDialogDraft } from '../drafts/useDialogDraft.tsx'
 import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
 import classes from './Apps.module.css'
 import { formatNames, NetworksField, getReachableNames } from './NetworksField.tsx'
-import { SettingsForm, validateSettings } from './SettingsForm.tsx'
+import { getEditedSettings, SettingsForm, validateSettings } from './SettingsForm.tsx'
 
 interface Environment {
   readonly env: readonly KeyValue[]
@@ -188,16 +188,10 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
     port: app.port,
     healthCheck: app.healthCheck ?? 'port',
   })
-  // Send only the fields that the user edited, to avoid overwriting concurrent changes to other fields.
-  const getChanges = (values: Form) => {
-    const initialSettings = new Map(Object.entries(settingsOf(initialValues)))
-    return Object.entries(settingsOf(values)).filter(
-      ([field, value]) => JSON.stringify(value) !== JSON.stringify(initialSettings.get(field)),
-    )
-  }
+  const getChanges = (values: Form) => getEditedSettings(settingsOf(initialValues), settingsOf(values))
   const form = useFormState({
     initial: initialValues,
-    validate: (values) => validateSettings(app.name, Object.fromEntries(getChanges(values))),
+    validate: (values) => validateSettings(app.name, getChanges(values) ?? {}),
   })
   const { values, errors } = form
   const draft = useDialogDraft({ connectionId, form: 'appSettings', subject: app.serviceId }, form, control)
@@ -206,7 +200,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       connectionId={connectionId}
       control={{ ...control, close: draft.close }}
       action={form.data}
-      isReady={getChanges(values).length > 0}
+      isReady={getChanges(values) !== null}
     >
       {draft.notice}
       <KeyValueEditor

@@ -25,6 +25,7 @@ import {
 } from '../nodeConnections/formatNodeConnection.ts'
 import { NodeConnectionDialog } from './NodeConnectionDialog.tsx'
 import classes from './NodeDetails.module.css'
+import { confirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
 
 export interface NodeConnectionPanelProps {
   readonly connectionId: string
@@ -38,7 +39,7 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
   const client = useClient()
   const transport = useTransportStatus()
   const [open, setOpen] = useState<OpenDialog>(null)
-  const [busy, setBusy] = useState<'test' | 'forget' | null>(null)
+  const [busy, setBusy] = useState<'test' | null>(null)
   const blocked = transport.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
   const { state } = link
   const failure = state.state === 'failed' ? state.error : null
@@ -46,12 +47,17 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
   const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
   const testing = (busy === 'test' && state.state !== 'asking') || state.state === 'testing'
 
-  const run = (kind: 'test' | 'forget', work: Promise<unknown>) => {
+  const run = (kind: 'test', work: Promise<unknown>) => {
     setBusy(kind)
     work.catch(notifyError).finally(() => setBusy(null))
   }
   const test = () => run('test', client.nodes.testLink({ connectionId, node: node.id, ask: true }))
-  const removeCustomRoute = () => run('forget', client.nodes.clearLink({ connectionId, node: node.id }))
+  const removeCustomRoute = () =>
+    confirmRemoval(`Remove the custom route to ${node.hostname}?`, {
+      intro: 'Its address and saved credentials will be deleted.',
+      confirm: 'Remove route',
+      remove: () => client.nodes.clearLink({ connectionId, node: node.id }),
+    })
 
   return (
     <section className={classes.section} aria-labelledby="node-link">
@@ -107,8 +113,8 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
         </DisabledReason>
         {link.own !== null && (
           <DisabledReason reason={blocked}>
-            <Button variant="subtle" color="gray" loading={busy === 'forget'} onClick={removeCustomRoute}>
-              Remove custom route
+            <Button variant="subtle" color="gray" onClick={removeCustomRoute}>
+              Remove custom route…
             </Button>
           </DisabledReason>
         )}

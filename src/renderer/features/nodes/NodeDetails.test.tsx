@@ -269,7 +269,8 @@ describe('custom connection settings', () => {
       { way: 'own', own },
       { answers: { 'nodes.clearLink': () => nodeConnectionInfo() } },
     )
-    await press('Remove custom route')
+    await press('Remove custom route…')
+    await userEvent.click(await screen.findByRole('button', { name: 'Remove route' }))
     expect(view.inputsOf('nodes.clearLink')).toEqual([{ connectionId: 'c1', node: 'n4' }])
   })
 })

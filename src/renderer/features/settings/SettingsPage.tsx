@@ -1,5 +1,5 @@
 import { Button, SegmentedControl, useMantineColorScheme } from '@mantine/core'
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useDesktop } from '../../api/desktop.ts'
@@ -15,7 +15,6 @@ import { AlwaysOnPanel } from '../alwaysOnHost/AlwaysOnPanel.tsx'
 import { HeartbeatPanel } from '../alwaysOnHost/HeartbeatPanel.tsx'
 import { useCanAttachHost } from '../alwaysOnHost/useCanAttachHost.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
 import { describeSecretStorage } from '../connections/secretStorageNote.ts'
 import { DesktopPanel, DesktopSupportButtons } from './DesktopSettings.tsx'
 import { ShortcutList } from '../appShell/ShortcutList.tsx'
@@ -24,6 +23,7 @@ import { CreateTokenForm } from '../accessTokens/CreateTokenForm.tsx'
 import { PeoplePanel } from '../accessTokens/PeoplePanel.tsx'
 import { RegistriesPanel } from './RegistriesPanel.tsx'
 import classes from './SettingsPage.module.css'
+import { confirmRemoval } from '../../ui/dialog/ConfirmRemoval.tsx'
 
 const schemes = [
   { value: 'auto', label: 'System' },
@@ -99,11 +99,13 @@ function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()
   const { data: credentials = [] } = useQuery(gitLoginsQuery(client))
-  const forget = useMutation({
-    mutationFn: (server: string) => client.apps.forgetLogin({ server }),
-    onError: notifyError,
-    onSettled: () => cache.invalidateQueries({ queryKey: keys.gitLogins }),
-  })
+  const forget = (server: string) =>
+    confirmRemoval(`Forget the credentials for ${server}?`, {
+      intro: 'Deploys from its private repositories will fail until you enter credentials again.',
+      confirm: 'Forget credentials',
+      remove: () =>
+        client.apps.forgetLogin({ server }).then(() => cache.invalidateQueries({ queryKey: keys.gitLogins })),
+    })
   if (credentials.length === 0) return null
   return (
     <Panel title="Git servers" count={credentials.length} flush>
@@ -120,10 +122,9 @@ function GitCredentials() {
                 variant="default"
                 color="red"
                 aria-label={`Forget the credentials for ${server}`}
-                loading={forget.isPending && forget.variables === server}
-                onClick={() => forget.mutate(server)}
+                onClick={() => forget(server)}
               >
-                Forget
+                Forget…
               </Button>
             </div>
           </li>

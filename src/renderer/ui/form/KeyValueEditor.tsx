@@ -3,6 +3,7 @@ import { ActionIcon, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { AddButton } from '../AddButton.tsx'
 import classes from './KeyValueEditor.module.css'
+import { ValueInput } from './ValueInput.tsx'
 
 export interface KeyValue {
   readonly key: string
@@ -48,7 +49,7 @@ export function KeyValueEditor({
           <span className={classes.equals} aria-hidden="true">
             =
           </span>
-          <TextInput
+          <ValueInput
             className={classes.field}
             aria-label={`Value of ${noun} ${index + 1}`}
             placeholder={valuePlaceholder}

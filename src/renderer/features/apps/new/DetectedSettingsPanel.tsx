@@ -1,5 +1,5 @@
 // Shows the detected build settings as editable fields, next to the Dockerfile generated from them.
-import { Button, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core'
+import { Button, NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import { findBuildSecrets, findStages, defaultStage } from '../../../../shared/apps/parseDockerfile.ts'
 import { useId } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
@@ -15,6 +15,7 @@ import classes from './NewApp.module.css'
 import type { Edits, SaveDockerfileOption } from './newAppForm.ts'
 import { VariablesEditor } from './VariablesEditor.tsx'
 import { monoText } from '../../../ui/form/inputProps.ts'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 export interface DetectedSettingsPanelProps {
   readonly plan: AppPlan
@@ -153,7 +154,8 @@ export function DetectedSettingsPanel({
               {buildSecrets.map((name) => (
                 <div key={name} className={classes.variable}>
                   <code title={name}>{name}</code>
-                  <PasswordInput
+                  <ValueInput
+                    isSecret
                     aria-label={`Build secret ${name}`}
                     value={edits.buildSecrets?.[name] ?? ''}
                     onChange={(event) =>

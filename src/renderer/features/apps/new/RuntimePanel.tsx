@@ -13,6 +13,7 @@ import { NetworksField } from '../NetworksField.tsx'
 import classes from './NewApp.module.css'
 import { getVolumes, type Edits } from './newAppForm.ts'
 import { monoText } from '../../../ui/form/inputProps.ts'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 export interface RuntimePanelProps {
   readonly plan: Pick<AppPlan, 'data'>
@@ -70,7 +71,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           onChange={(event) => onChange({ healthCheck: event.currentTarget.value })}
           error={errors['healthCheck']}
         />
-        <TextInput
+        <ValueInput
           {...monoText}
           label="Pre-deploy command"
           placeholder="optional, such as npm run migrate"

@@ -1,5 +1,5 @@
 // Configures which preview environments are created automatically and what they inherit from the app.
-import { Checkbox, Input, MultiSelect, NumberInput, TagsInput, TextInput } from '@mantine/core'
+import { Checkbox, Input, MultiSelect, NumberInput, TagsInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
 import { dataVariables, readPreviewSettings, sharedVariables } from '../../../../shared/apps/appPreviews.ts'
@@ -18,6 +18,7 @@ import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
 import { validateAction } from '../../actions/validateAction.ts'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './Previews.module.css'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 interface PreviewSettingsProps {
   readonly connectionId: string
@@ -134,7 +135,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           services={services}
           proxyNetwork={getProxyNetwork(service.labels)}
         />
-        <TextInput
+        <ValueInput
           inputWrapperOrder={['label', 'input', 'description', 'error']}
           label="Pre-deploy command"
           description={

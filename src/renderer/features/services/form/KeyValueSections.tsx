@@ -1,15 +1,7 @@
 // Form sections that edit key-value pairs: environment variables, labels and log driver options.
-import {
-  ActionIcon,
-  Button,
-  Popover,
-  PasswordInput,
-  Textarea,
-  TextInput,
-  type TextInputProps,
-} from '@mantine/core'
+import { ActionIcon, Button, Popover, Textarea, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
-import { Fragment, useState } from 'react'
+import { Fragment, useState, type ComponentProps } from 'react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
@@ -20,6 +12,7 @@ import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import type { PairValues } from './formValues.ts'
 import classes from './ServiceForm.module.css'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 export function EnvironmentSection({ form }: SectionProps) {
   const pairs = form.values.env.map(({ name, ...rest }) => ({ key: name, ...rest }))
@@ -137,20 +130,9 @@ export interface PairRowsProps extends SectionProps {
  * Masks the value if it looks like a secret. Only the initial value is checked, so the input does not switch
  * between masked and plain text while the user types.
  */
-function ExistingValueInput(
-  props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
-    readonly 'aria-label': string
-    readonly value: string
-    readonly className: string | undefined
-    readonly classNames: { readonly input: string }
-  },
-) {
+function ExistingValueInput(props: ComponentProps<typeof ValueInput> & { readonly 'aria-label': string }) {
   const [isSecret] = useState(() => mayBeSecret(props['aria-label'], props.value || undefined))
-  return isSecret ? (
-    <PasswordInput {...props} />
-  ) : (
-    <TextInput placeholder="value" spellCheck={false} {...props} />
-  )
+  return <ValueInput placeholder="value" spellCheck={false} isSecret={isSecret} {...props} />
 }
 
 /**
@@ -215,7 +197,7 @@ export function PairRows({
           error: form.errors[`${field}.${index}.value`],
           classNames: { input: classes.mono ?? '' },
           autoComplete: 'off',
-          onChange: (event: React.ChangeEvent<HTMLInputElement>) =>
+          onChange: (event: { readonly currentTarget: { readonly value: string } }) =>
             replace(index, { value: event.currentTarget.value }),
         }
         return (
@@ -248,7 +230,7 @@ export function PairRows({
               {known ? (
                 <ExistingValueInput key={key} className={classes.wide} aria-label={key} {...valueProps} />
               ) : (
-                <TextInput
+                <ValueInput
                   className={classes.wide}
                   aria-label={`Value of ${noun} ${index + 1}`}
                   placeholder="value"

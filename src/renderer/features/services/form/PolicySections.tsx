@@ -1,5 +1,5 @@
 // The restart, update, rollback and health check sections of the service form.
-import { SegmentedControl, Switch, TextInput } from '@mantine/core'
+import { SegmentedControl, Switch } from '@mantine/core'
 import { getSettingRow, type SingleField } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
 import { useFormPage } from './formPageContext.ts'
@@ -7,6 +7,7 @@ import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 export function RestartSection({ form }: SectionProps) {
   const { isNew } = useFormPage()
@@ -146,12 +147,13 @@ export function HealthSection({ form }: SectionProps) {
           note={kind === 'command' ? 'runs in a shell; exit code 0 means healthy' : 'runs without a shell'}
         >
           {(id) => (
-            <TextInput
+            <ValueInput
               id={id}
               placeholder="wget -q -O /dev/null http://localhost/"
               spellCheck={false}
               classNames={{ input: classes.mono ?? '' }}
               {...form.getInputProps('healthcheck.command')}
+              onChange={(event) => form.setFieldValue('healthcheck.command', event.currentTarget.value)}
             />
           )}
         </FieldRow>

@@ -13,6 +13,7 @@ import { FieldRow } from './FieldRow.tsx'
 import type { SectionProps } from './formTypes.ts'
 import classes from './ServiceForm.module.css'
 import typography from '../../../ui/typography.module.css'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 export interface SettingRowsProps extends SectionProps {
   readonly section: SettingSection
@@ -76,12 +77,21 @@ function SettingInput({ form, field, id }: InputProps): ReactNode {
           onChange={change}
         />
       )
-    default: {
-      const isCommandLine = row.kind === 'words'
+    case 'words':
+      return (
+        <ValueInput
+          {...props}
+          onChange={(event) => change(event.currentTarget.value)}
+          classNames={{ input: classes.mono ?? '' }}
+          placeholder={placeholder}
+          spellCheck={false}
+        />
+      )
+    default:
       return (
         <TextInput
           {...props}
-          {...(isCommandLine ? { classNames: { input: classes.mono ?? '' } } : { w: 200 })}
+          w={200}
           placeholder={placeholder}
           spellCheck={false}
           {...(unit === undefined
@@ -89,6 +99,5 @@ function SettingInput({ form, field, id }: InputProps): ReactNode {
             : { rightSection: <span className={typography.small}>{unit}</span>, rightSectionWidth: 48 })}
         />
       )
-    }
   }
 }

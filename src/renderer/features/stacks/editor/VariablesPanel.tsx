@@ -1,11 +1,12 @@
 // Lists the `${VARIABLE}` references in a stack's files and the source of each value. The user can override
 // any value.
-import { ActionIcon, Checkbox, TextInput } from '@mantine/core'
+import { ActionIcon, Checkbox } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { withoutVariable, withProfile, withVariable } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
+import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 
 export interface VariablesPanelProps {
   readonly source: StackSource
@@ -36,9 +37,9 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
           const override = source.env[variable.name]
           return (
             <li key={variable.name} data-from={variable.from}>
-              <TextInput
+              <ValueInput
                 label={<code>{variable.name}</code>}
-                type={mayBeSecret(variable.name) ? 'password' : 'text'}
+                isSecret={mayBeSecret(variable.name)}
                 placeholder={variable.value ?? (variable.from === 'missing' ? '' : '••••••')}
                 value={override ?? ''}
                 onChange={(event) => onChange(withVariable(source, variable.name, event.currentTarget.value))}
