@@ -110,8 +110,10 @@ it('gives each method these rules', () => {
       connections.list connections.watch setup.list people.list
     viewer, none of the clusters, filtered, filtered by stack:
       actions.watch actions.audit terminals.watch forwards.watch
+    viewer, none of the clusters, filtered:
+      alerts.rules
     viewer, none of the clusters:
-      apps.logins registries.list alerts.rules backups.destinations volumes.profiles
+      apps.logins registries.list backups.destinations volumes.profiles
     viewer, own stacks, filtered by stack:
       secrets.get configs.get networks.get
     viewer, own stacks:
