@@ -160,7 +160,7 @@ export const findDeletedCopies = (before: readonly DataCopy[], after: readonly D
 
 /**
  * Checks that each new backup contains all writes that were made before the action started. If a backup action
- * succeeded, also checks that it created a backup of the workload.
+ * succeeded, also checks that it created a backup of the workload. A backup must not include an old copy.
  */
 export function checkNewBackups(
   { workload, taskBefore, before, anywhere }: History,
@@ -173,6 +173,11 @@ export function checkNewBackups(
     ({ name, node }) =>
       name === serviceName(workload) || (name === taskBefore.volume && node === taskBefore.node),
   )
+  const ofOldCopy = added.find(({ name, node }) => name === taskBefore.volume && node !== taskBefore.node)
+  if (ofOldCopy !== undefined && request !== undefined)
+    return [
+      { invariant: 'backup-restores', detail: `${ofOldCopy.path} is of the old copy on ${ofOldCopy.node}` },
+    ]
   if (
     currentDataBackups.length === 0 &&
     outcome.status === 'succeeded' &&

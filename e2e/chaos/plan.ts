@@ -9,6 +9,7 @@ import { lostNode } from './actions/lostNode.ts'
 import { migrate } from './actions/migrate.ts'
 import { brokenMove, move } from './actions/move.ts'
 import { moveBack } from './actions/moveBack.ts'
+import { remove } from './actions/remove.ts'
 import { rename } from './actions/rename.ts'
 import { restart } from './actions/restart.ts'
 import { restore } from './actions/restore.ts'
@@ -29,6 +30,7 @@ const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random
   { kind: 'restore', weight: 3, create: restore },
   { kind: 'lostNode', weight: 3, create: lostNode },
   { kind: 'migrate', weight: 1, create: migrate },
+  { kind: 'remove', weight: 1, create: remove },
   { kind: 'move', weight: 2, create: move },
   { kind: 'moveBack', weight: 3, create: moveBack },
   { kind: 'brokenMove', weight: 2, create: brokenMove },

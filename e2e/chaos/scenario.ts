@@ -7,12 +7,14 @@ import {
   BULK_PREFIX,
   forWorkloads,
   HOST_FOLDER,
+  mapWorkloads,
   serviceName,
   SHELL_IMAGE,
   SQLITE_IMAGE,
   STACK,
   unpinnedWorkloads,
   type WorkloadName,
+  workloadNames,
   workloads,
 } from './workloads.ts'
 
@@ -38,8 +40,21 @@ export async function setUp(lab: Lab, swarmdeck: Swarmdeck, destination: Destina
   await lab.waitForNodes()
   await swarmdeck.install(destination.draft)
   await Promise.all(NODES.map((node) => lab.shell(node, `mkdir -p ${HOST_FOLDER}`)))
-  const compose = stackFile(initialLocations, () => 'initial')
+  const onManager = mapWorkloads((workload) => ({ ...initialLocations[workload], node: MANAGER }))
+  const compose = stackFile(onManager, () => 'initial')
   await swarmdeck.data('POST', '/api/swarm/deploy-stack', { name: STACK, compose, wait: OPERATION_TIMEOUT_S })
+  // Each volume gets an old copy. The manager's copy comes first in a list of nodes.
+  for (const workload of workloadNames.filter((each) => each !== 'bind')) {
+    const { task } = await observe(lab, workload)
+    const node = task.node === initialLocations[workload].node ? 'node3' : initialLocations[workload].node
+    const { status, detail } = await swarmdeck.act({
+      kind: 'service.move',
+      service: serviceName(workload),
+      node,
+      image: SHELL_IMAGE,
+    })
+    if (status !== 'succeeded') throw new Error(`The first move of ${workload} ${status}: ${detail}`)
+  }
   const snapshots = await forWorkloads((workload) => observe(lab, workload))
   // One other node keeps its empty folder, so `bind` can start there without its data. The third node lacks the
   // folder, so a move or restore has to create it.

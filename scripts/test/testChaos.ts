@@ -9,6 +9,7 @@
 // The test starts its own lab, and drives the built browser host through REST. Meanwhile, clients write to a pinned
 // volume, an unpinned volume, a host folder and PostgreSQL. Each step runs one action from e2e/chaos/actions, and about
 // half of the steps inject a failure. e2e/chaos/invariants.ts lists what must hold afterward.
+// Every volume starts with an old copy on another node, and the actions use the dialogs' presets.
 // Shares, SSH destinations and full backups on S3 are not covered.
 //
 // Each run prints the command that replays it. The steps repeat exactly, but their timing does not. A failed run saves

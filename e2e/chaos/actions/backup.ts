@@ -1,6 +1,7 @@
 // The chaos test action that backs up one service or the whole stack on demand.
-import type { DataSource } from '../../../src/shared/storage/backup.ts'
+import { sourcesOf, type DataSource } from '../../../src/shared/storage/backup.ts'
 import { DESTINATION } from '../destination.ts'
+import { readBackupRows, readVolume } from '../pages.ts'
 import type { Random } from '../random.ts'
 import type { Action, Context } from '../step.ts'
 import { serviceName, STACK, type WorkloadName, workloadNames } from '../workloads.ts'
@@ -18,10 +19,12 @@ export const manualBackup = (
   keep: number,
 ): Action => ({
   description: `back up ${target} (${meanwhile}, keep ${keep})`,
-  async run({ swarmdeck, tasks }) {
-    const outcome = await swarmdeck.act({
+  async run(context) {
+    const outcome = await context.swarmdeck.act({
       kind: 'backup.create',
-      ...(target === 'stack' ? { sources: [], stack: STACK } : { sources: [sourceOf(target, tasks)] }),
+      ...(target === 'stack'
+        ? { sources: [], stack: STACK }
+        : { sources: await presetSources(target, context) }),
       destination: DESTINATION,
       keep: { copies: keep },
       meanwhile,
@@ -31,7 +34,15 @@ export const manualBackup = (
   },
 })
 
-export const sourceOf = (workload: WorkloadName, tasks: Context['tasks']): DataSource =>
-  workload === 'db'
-    ? { kind: 'database', service: serviceName(workload) }
-    : { kind: 'volume', volume: tasks[workload].volume, node: tasks[workload].node }
+/** The sources of “Back up…”, on the Storage page for a volume, and on the Backups page for a host folder. */
+export async function presetSources(workload: WorkloadName, context: Context): Promise<DataSource[]> {
+  const sources: DataSource[] =
+    workload === 'db'
+      ? [{ kind: 'database', service: serviceName(workload) }]
+      : workload === 'bind'
+        ? (await readBackupRows(workload, context)).map(({ source }) => source)
+        : sourcesOf(await readVolume(workload, context))
+  // An unreachable node's folder has no row until it has a backup, and an empty list would select all data.
+  const { volume, node } = context.tasks[workload]
+  return sources.length > 0 ? sources : [{ kind: 'volume', volume, node }]
+}

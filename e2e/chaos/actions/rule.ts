@@ -7,7 +7,7 @@ import type { Random } from '../random.ts'
 import type { Action, BackupRequest, Context } from '../step.ts'
 import { OPERATION_TIMEOUT_S, type Outcome, type Swarmdeck } from '../swarmdeck.ts'
 import { STACK, workloadNames } from '../workloads.ts'
-import { sourceOf } from './backup.ts'
+import { presetSources } from './backup.ts'
 
 const requests: readonly BackupRequest[] = [
   { owner: 'nightly', workloads: ['pinned', 'db'], keep: 2 },
@@ -62,16 +62,17 @@ export async function findRule(swarmdeck: Swarmdeck, nameOrId: string): Promise<
   return rules.find(({ name, id }) => name === nameOrId || id === nameOrId)
 }
 
-async function createRule(
-  { swarmdeck, tasks }: Context,
-  { owner, workloads, keep }: BackupRequest,
-): Promise<RuleState> {
+async function createRule(context: Context, { owner, workloads, keep }: BackupRequest): Promise<RuleState> {
   const data =
     workloads.length === workloadNames.length
       ? { sources: [], stack: STACK, meanwhile: 'stop' }
-      : { sources: workloads.map((workload) => sourceOf(workload, tasks)) }
+      : { sources: (await Promise.all(workloads.map((each) => presetSources(each, context)))).flat() }
   const actions = [{ kind: 'backup.create', ...data, destination: DESTINATION, keep: { copies: keep } }]
   return ruleState.parse(
-    await swarmdeck.data('POST', '/api/automation', { name: owner, schedule: MANUAL_SCHEDULE, actions }),
+    await context.swarmdeck.data('POST', '/api/automation', {
+      name: owner,
+      schedule: MANUAL_SCHEDULE,
+      actions,
+    }),
   )
 }

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { IconPlus, IconRuler2 } from '@tabler/icons-react'
 import { useCallback, useMemo, useState } from 'react'
 import { Link } from 'react-router'
-import type { Volume } from '../../../shared/model/data/volume.ts'
+import { listCopies, type Volume } from '../../../shared/model/data/volume.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
@@ -177,7 +177,7 @@ function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {
   const backUp = useBackUpDialog()
   const accessDisabledReason = useStacksBlock()
   const blocked = useDisabledReason()
-  const targets = volumes.flatMap(({ name, on }) => on.map(({ nodeId }) => ({ node: nodeId, name })))
+  const targets = volumes.flatMap(listCopies)
   const reason = blocked ?? (targets.length === 0 ? 'None of these volumes is on a reachable node' : null)
   return (
     <>

@@ -7,7 +7,7 @@ import {
   IconStack2,
   IconTrash,
 } from '@tabler/icons-react'
-import { getVolumeOptions, type Volume } from '../../../shared/model/data/volume.ts'
+import { getVolumeOptions, listCopies, type Volume } from '../../../shared/model/data/volume.ts'
 import { ClusterContext, useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
@@ -78,10 +78,7 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
       label: 'Remove…',
       icon: IconTrash,
       isDestructive: true,
-      ...opens(
-        { kind: 'volume.remove', volumes: on.map(({ nodeId }) => ({ node: nodeId, name })) },
-        loading ?? onNoNode,
-      ),
+      ...opens({ kind: 'volume.remove', volumes: listCopies(volume) }, loading ?? onNoNode),
     },
   ]
   return actions.map((action) => ({ ...action, hasButton: true }))

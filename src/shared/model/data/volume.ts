@@ -94,6 +94,9 @@ export type Volume = z.infer<typeof volume>
 export const getVolumeOptions = ({ on, services }: Volume): Readonly<Record<string, string>> =>
   on.find(({ isOld }) => isOld !== true)?.options ?? services[0]?.options ?? {}
 
+/** The targets of `volume.remove` that remove the volume from every reachable node. */
+export const listCopies = ({ name, on }: Volume) => on.map(({ nodeId }) => ({ node: nodeId, name }))
+
 export const nodeReadStatus = z.object({
   nodeId: z.string(),
   hostname: z.string(),
