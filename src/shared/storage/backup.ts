@@ -44,6 +44,8 @@ export const clusterData = z.object({
   version: z.string().nullable(),
   /** Null if the node did not report it. For a database, this is the size of its volumes. */
   sizeBytes: z.number().nullable(),
+  /** Set for a database of an app. Earlier backups with its name belong to a database that was removed. */
+  createdAt: z.string().optional(),
   /** True if the volume, or every service that uses it, has the label `swarmdeck.backup=false`. */
   excluded: z.boolean(),
   /**

@@ -1,7 +1,13 @@
 // Removes a database. If the data is kept, the password secret is kept too and labeled with the data's location.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
-import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseStateLabels.ts'
+import type { Volume } from '../../../shared/model/data/volume.ts'
+import { readVolumes } from '../storage/index.ts'
+import {
+  toRetainedLabel,
+  passwordSecretName,
+  type StoredData,
+} from '../../../shared/databases/databaseStateLabels.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -10,7 +16,14 @@ import { orNull } from '../../core/docker/notFound.ts'
 import { planAppDetach } from './connectAppToDatabase.ts'
 import { clientsOf } from './databaseClients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
-import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
+import {
+  engineOn,
+  findDatabase,
+  findDataNode,
+  getCurrentData,
+  unknownLocationError,
+  type FoundDatabase,
+} from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
 import { proposeDetach } from './proposals.ts'
 
@@ -24,20 +37,43 @@ async function planRemoval({ service, withData }: ActionOf<'database.remove'>, c
     ? all.map((each) => ({ volume: each.volume, node: findDataNode(each, found.state) }))
     : []
   for (const { node } of volumesToRemove) await engineOn(node.id, context.tools, context.signal)
-  return { ...found, data, all, volumesToRemove, detach: await planAppDetach(found, context) }
+  const leftovers = withData ? await findLeftovers(found, all, context) : []
+  return { ...found, data, all, volumesToRemove, leftovers, detach: await planAppDetach(found, context) }
+}
+
+/**
+ * Lists the volumes that a restore or a move may have left behind. Only their names link them to the database, so
+ * they are reported, and not deleted.
+ */
+async function findLeftovers(
+  { name, state }: FoundDatabase,
+  removed: readonly StoredData[],
+  context: ActionContext,
+): Promise<string[]> {
+  let volumes: readonly Volume[] = []
+  for await ({ volumes } of readVolumes({ ...context, state }, false, context.signal)) continue
+  const stems = [name, ...removed.map(({ volume }) => volume)]
+  return volumes
+    .filter((volume) => stems.some((stem) => `${volume.name}-`.startsWith(`${stem}-`)))
+    .filter(({ services }) => services.every((each) => each.name === name))
+    .flatMap(({ name: volume, on }) =>
+      on.flatMap(({ hostname }) =>
+        removed.some((each) => each.volume === volume && each.node === hostname)
+          ? []
+          : `${volume} on ${hostname}`,
+      ),
+    )
 }
 
 export const remove = defineAction<'database.remove'>({
   propose: proposeDetach,
   preview: async (action, context) => {
-    const { name, service, state, record, data, all, detach } = await planRemoval(action, context)
+    const { name, service, state, record, data, all, leftovers, detach } = await planRemoval(action, context)
     const others = clientsOf(service, state).flatMap((each) => (each.name === record.app ? [] : each.name))
     const volumes = formatList(all.map(({ volume, node }) => `${volume} on ${node}`))
     return {
       title: `Remove ${name}?`,
-      intro: action.withData
-        ? 'Only the database’s backups will be kept.'
-        : 'The data and backups will be kept.',
+      intro: action.withData ? 'The database’s backups will be kept.' : 'The data and backups will be kept.',
       consequences: [
         ...(detach === null ? [] : [detach.consequence]),
         consequence(
@@ -46,7 +82,7 @@ export const remove = defineAction<'database.remove'>({
           others.length === 0 ? '' : `${formatList(others)} will lose access to the database.`,
         ),
         action.withData
-          ? consequence('bad', `All data will be deleted: ${volumes}.`)
+          ? consequence('bad', `The data will be deleted: ${volumes}.`)
           : consequence(
               'ok',
               `The data will be kept${volumes && `: ${volumes}`}.`,
@@ -54,6 +90,15 @@ export const remove = defineAction<'database.remove'>({
                 ? ''
                 : `The secret ${passwordSecretName(name)} will also be kept. To reuse the data and the secret later, add a database named ${name}.`,
             ),
+        ...(leftovers.length === 0
+          ? []
+          : [
+              consequence(
+                'warn',
+                `Other volumes that may hold its data will be kept: ${formatList(leftovers, leftovers.length)}.`,
+                'You can remove them on the Storage page.',
+              ),
+            ]),
         consequence(
           'idle',
           'The database’s backups will be kept.',
@@ -67,7 +112,10 @@ export const remove = defineAction<'database.remove'>({
     }
   },
   run: async (action, context) => {
-    const { name, service, record, data, volumesToRemove, detach } = await planRemoval(action, context)
+    const { name, service, record, data, volumesToRemove, leftovers, detach } = await planRemoval(
+      action,
+      context,
+    )
     const { engine, app, prefix, passwordAs, others } = record
     const labelStep: Step = {
       title: `Label the secret ${passwordSecretName(name)} with the data’s location`,
@@ -98,7 +146,9 @@ export const remove = defineAction<'database.remove'>({
       ],
       closing: {
         done: () =>
-          action.withData ? `${name} and its data were removed` : `${name} was removed; its data was kept`,
+          action.withData
+            ? `${name} and its data were removed${leftovers.length === 0 ? '' : `. Kept ${formatList(leftovers)}`}`
+            : `${name} was removed; its data was kept`,
         describeState: () => `${name} was not fully removed`,
       },
     })

@@ -265,6 +265,17 @@ describe('the removal of a database', () => {
     expect([volumes(), swarm.objects['secrets']]).toEqual([[], []])
   })
 
+  it('names and keeps the copies that restores and moves have left', async () => {
+    for (const name of ['db-16-before-2027', 'db-23dec', 'dbx']) swarm.node1.addVolume(name)
+    swarm.node3.addVolume('db-16')
+    const { consequences } = await preview(removal(true), swarm.context())
+    expect(consequences.flatMap(({ tone, text }) => (tone === 'warn' ? text : []))).toContain(
+      'Other volumes that may hold its data will be kept: db-16 on node3, db-16-before-2027 on node1 and db-23dec on node1.',
+    )
+    expect(await remove(true)).toMatch(/^converged.*Kept db-16 on node3/)
+    expect(swarm.node3.volumes.has('db-16')).toBe(true)
+  })
+
   it.each<[string, () => unknown]>([
     ['its location is unknown', () => addDatabase({ constraints: [] })],
     ['one of its nodes is unreachable', () => (swarm.node2.isReachable = false)],

@@ -66,7 +66,8 @@ export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBack
 export function LastBackup({ backups: { data, rule, error } }: { readonly backups: DatabaseBackups }) {
   const connectionId = useConnectionId()
   if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Loading'}</span>
-  const [newest] = data?.copies ?? []
+  // The backups of a removed database with the same name are still listed.
+  const [newest] = data === null || data.state === 'none' ? [] : data.copies
   const state =
     data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : getDataStatus(data)
   return (

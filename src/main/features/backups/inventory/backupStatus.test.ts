@@ -4,7 +4,9 @@ import type { ClusterData } from '../../../../shared/storage/backup.ts'
 import { findBackupProblems, getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
-import { service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import { databaseLabel } from '../../../../shared/databases/databaseStateLabels.ts'
+import { findData } from './findClusterData.ts'
+import { inventory, service, volume } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
 
@@ -78,6 +80,44 @@ test('labels the backups of an old copy', () => {
     )
   expect(list(backup.node)).toMatchObject([{ state: 'unused', isOld: true }])
   expect(list('another')[0]?.isOld).toBeUndefined()
+})
+
+test.each([
+  ['a new database with the name of a removed one', '2026-12-23T09:00:00Z', '2026-12-23T09:00:01Z', 'none'],
+  [
+    'a database that was added again with its data',
+    '2026-12-23T09:00:00Z',
+    '2026-12-01T00:00:00Z',
+    'backedUp',
+  ],
+  [
+    'a database that was upgraded into a new volume',
+    '2026-12-01T00:00:00Z',
+    '2026-12-23T09:00:00Z',
+    'backedUp',
+  ],
+])('the status of %s, added at %s with a volume from %s, is %s', (_, createdAt, volumeCreatedAt, state) => {
+  const labels = databaseLabel({
+    engine: 'postgres',
+    app: 'shop',
+    prefix: 'DB',
+    passwordAs: 'file',
+    others: [],
+  })
+  const cluster = inventory(
+    [service('db', ['db-17:/var/lib/postgresql/data'], { image: 'postgres:17', labels, createdAt })],
+    [volume('db-17', 'node1', ['db'], { createdAt: volumeCreatedAt })],
+  )
+  const backup = {
+    ...backupAt('2026-12-23T03:01:00.000Z'),
+    kind: 'postgres',
+    name: 'db',
+    dataId: 'database:db',
+  } as const
+  const snapshot = { data: findData(cluster.state, cluster.volumes), nodes: [] }
+  expect(getBackupStatuses(prod, [], snapshot, [backup], [])).toMatchObject([
+    { state, copies: [{ path: backup.path }] },
+  ])
 })
 
 const NOW = '2026-12-23T03:00:00.000Z'

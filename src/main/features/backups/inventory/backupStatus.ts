@@ -17,7 +17,7 @@ import {
 import { volumeNames } from '../../../../shared/model/swarm/service.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { clusterTime, type ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { DataSnapshot, SwarmObjects } from './findClusterData.ts'
 import {
@@ -56,7 +56,7 @@ export interface BackupRule {
   readonly failed: string | null
 }
 
-type Cluster = SwarmObjects & Pick<ClusterState, 'dataFacts'>
+type Cluster = SwarmObjects & Pick<ClusterState, 'dataFacts'> & Partial<Pick<ClusterState, 'info'>>
 type Status = Pick<DataWithBackups, 'state' | 'why' | 'isUnscheduled' | 'isScheduled'>
 
 /**
@@ -115,9 +115,14 @@ export function getBackupStatuses(
     const isDeclined =
       each.containers !== undefined && rules.some(({ containerFolders }) => containerFolders === false)
     const excluded = each.excluded || ((inScope.length > 0 || isDeclined) && matchingRules.length === 0)
+    const current = series.filter(
+      ({ createdAt }) =>
+        each.createdAt === undefined ||
+        clusterTime(state?.info ?? null, Date.parse(createdAt)) >= Date.parse(each.createdAt),
+    )
     const ownStatus =
-      getLostDatabaseStatus(each, series, isLost, state) ??
-      computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
+      getLostDatabaseStatus(each, current, isLost, state) ??
+      computeStatus({ ...each, excluded }, current, matchingRules, findFileBackup(each, ownBackups))
     const status =
       ownStatus.state === 'backedUp' || ownStatus.isUnscheduled === true
         ? (findDropAcrossNodes(series, backupsByName.get(each.name) ?? [], (backup) =>

@@ -4,6 +4,7 @@ import type { DatabaseKind } from '../../../../shared/model/data/databaseStorage
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { NodeReadStatus, NodeVolume, Volume } from '../../../../shared/model/data/volume.ts'
 import { baseImageOf } from '../../../../shared/databases/databaseStorage.ts'
+import { readDatabaseRecord } from '../../../../shared/databases/databaseStateLabels.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
@@ -82,6 +83,12 @@ function databaseData(
     image: service.image,
     version: parseImage(baseImageOf(service.image, service.labels)).tag,
     sizeBytes: on?.sizeBytes ?? null,
+    // A database that is added again may reuse its volume. An upgrade or a restore keeps the service.
+    ...(on?.createdAt &&
+      readDatabaseRecord(service.labels) && {
+        createdAt:
+          Date.parse(on.createdAt) < Date.parse(service.createdAt) ? on.createdAt : service.createdAt,
+      }),
     ...(on?.missingMount && { missingMount: on.missingMount }),
     excluded: isExcluded(service),
   }
