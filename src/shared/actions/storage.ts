@@ -33,6 +33,12 @@ const volumeFields = {
 }
 /** Also writes the change to the affected stack files, so that the next deploy does not revert it. */
 const stackFile = z.boolean().default(true)
+const newFolder = {
+  /** Creates the volume's folder on the network share if it does not exist. */
+  createFolder: z.boolean().optional(),
+  /** The image that tests the share and creates the folder. It needs a shell. Defaults to BusyBox. */
+  image: z.string().trim().min(1).max(512).optional(),
+}
 type Options = Readonly<Record<string, string>>
 
 const onVolume = labelsFor('volume')
@@ -66,6 +72,7 @@ export const createVolume = describeAction(
     name: volumeName,
     nodes: z.array(node).min(1).max(500),
     ...volumeFields,
+    ...newFolder,
   }),
   {
     verb: () => 'Create',
@@ -93,7 +100,8 @@ export const removeVolumes = describeAction(
     resources: ({ volumes }) => toStackResources('volume', ...volumes.map(({ name }) => name)),
     verb: () => 'Remove',
     labels: ({ volumes, force }) => {
-      const name = volumes.length === 1 ? (volumes[0]?.name ?? '') : `${volumes.length} volumes`
+      const names = [...new Set(volumes.map((each) => each.name))]
+      const name = names.length === 1 ? (names[0] ?? '') : `${volumes.length} volumes`
       return onVolume(name, `Removing ${name}`, force ? 'remove by force' : 'remove')
     },
     commands: ({ volumes, force }) =>
@@ -272,6 +280,7 @@ export const mountVolume = describeAction(
     readOnly: z.boolean().default(false),
     noCopy,
     ...volumeFields,
+    ...newFolder,
     options: volumeOptions.default({}),
     stackFile,
     acceptDataLoss,

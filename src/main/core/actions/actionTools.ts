@@ -287,6 +287,10 @@ export interface NewMount {
   readonly readOnly?: boolean
   /** The name or ID of the service, if it exists and stays on its nodes. */
   readonly service?: string | undefined
+  /** Creates the folder on the share if it is missing. The check then throws unless it passes. */
+  readonly createFolder?: boolean | undefined
+  /** The image for the test. Defaults to BusyBox. */
+  readonly image?: string | undefined
 }
 
 export interface MountCheck {

@@ -132,14 +132,14 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     const action = { kind: 'volume.create', name: 'scratch', nodes: ids, options } as const
     const { consequences } = await lab.preview(action)
     expect(consequences.map(({ text }) => text)).toEqual([
-      expect.stringContaining('1 node'),
       expect.stringContaining('node2'),
       expect.stringContaining('node3'),
     ])
-    const ended = await lab.runToEnd(action)
-    expect(ended.state, formatOperation(ended)).toBe('failed')
-    expect(ended.error?.code).toBe('object.name')
-    expect(ended.steps.map(({ state }) => state)).toEqual(['done', 'skipped', 'failed'])
+    await expect(lab.run(action)).rejects.toMatchObject({ code: 'object.name' })
+    expect(volumesOn(1)).toEqual([])
+    const ended = await lab.runToEnd({ ...action, nodes: ids.slice(0, 2) })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    expect(ended.steps.map(({ state }) => state)).toEqual(['done', 'skipped'])
     expect(dockerOn(1, 'volume', 'inspect', '-f', '{{json .Options}}', 'scratch')).toBe(
       '{"device":"tmpfs","type":"tmpfs"}',
     )
@@ -157,8 +157,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     expect((await lab.runToEnd(remove('free', 1))).state).toBe('converged')
     expect(volumesOn(1)).toEqual([])
     await expect(lab.run(remove('used', 2))).rejects.toMatchObject({ code: 'volume.inUse' })
-    const forced = await lab.runToEnd(remove('used', 2, true))
-    expect(forced.error?.code).toBe('volume.inUse')
+    await expect(lab.run(remove('used', 2, true))).rejects.toMatchObject({ code: 'volume.inUse' })
     expect(volumesOn(2)).toEqual(['used'])
   })
 

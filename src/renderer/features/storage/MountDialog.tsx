@@ -13,6 +13,7 @@ import { searchableSelectProps } from '../../theme/searchableSelectProps.ts'
 import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { shareProfilesQuery } from './shareQueries.ts'
+import type { FolderFields } from './useCreateShareFolder.ts'
 import classes from './Storage.module.css'
 
 export interface MountDialogProps {
@@ -30,6 +31,7 @@ export interface MountDialogProps {
      * placeholder.
      */
     readonly profile?: string | undefined
+    readonly folderFields?: FolderFields
   }
 }
 
@@ -61,6 +63,7 @@ export function MountDialog({ connectionId, control, services = [], ...preset }:
     ...(preset.volume !== undefined
       ? {
           options: preset.volume.options,
+          ...preset.volume.folderFields,
           ...(preset.volume.profile === undefined ? {} : { profile: preset.volume.profile }),
         }
       : profile === null

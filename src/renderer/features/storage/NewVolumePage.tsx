@@ -60,7 +60,6 @@ export function NewVolumePage() {
   const hasSavedPassword =
     profile !== null && (profile.password === 'saved' || profile.password === 'session')
   const passwordProfile = form.password === '' && hasSavedPassword ? profile.id : undefined
-  const change = (patch: Partial<ShareForm>) => setEdits((previous) => ({ ...previous, ...patch }))
   const isLocal = form.kind === 'local'
   const password = form.password !== '' ? form.password : hasSavedPassword ? passwordPlaceholder : ''
   const options = isLocal ? {} : share === null ? null : shareOptions(share, password)
@@ -68,6 +67,15 @@ export function NewVolumePage() {
   const warning = isLocal ? null : getShareWarning(share, run)
   const cannotTest = useDisabledReason() !== null
   const [skippedFor, setSkippedFor] = useState<string | null>(null)
+  // The tested share does not include its password.
+  const resetTest = () => {
+    run.reset()
+    setSkippedFor(null)
+  }
+  const change = (patch: Partial<ShareForm>) => {
+    if ((patch.password ?? form.password) !== form.password) resetTest()
+    setEdits((previous) => ({ ...previous, ...patch }))
+  }
   const needsTest = warning === untestedWarning && !cannotTest && skippedFor !== JSON.stringify(share)
   const blockedReason = needsTest ? 'Test the share on every node first' : null
   const [typedImage, setImage] = useState<string | null>(null)
@@ -121,6 +129,7 @@ export function NewVolumePage() {
                   data={(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name }))}
                   value={profile?.id ?? null}
                   onChange={(id) => {
+                    resetTest()
                     setEdits({})
                     setSearch(id === null ? {} : { profile: id }, { replace: true })
                   }}
@@ -183,6 +192,7 @@ export function NewVolumePage() {
               !isLocal && warning === null && run.test?.lines.some(({ rootSquash }) => rootSquash) === true
             }
             createFolder={createFolder}
+            image={image}
             isExactPath={search.has('share')}
             onSkipTest={() => setSkippedFor(JSON.stringify(share))}
           />

@@ -25,8 +25,7 @@ import {
   suggestFreeFolder,
   withFolder,
 } from '../../../shared/storage/shareFolder.ts'
-import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import type { CreateFolder } from './useCreateShareFolder.ts'
+import type { CreateFolder, FolderFields, NewFolder } from './useCreateShareFolder.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -48,6 +47,8 @@ export interface VolumeTargetPanelProps {
   readonly needsNoCopy?: boolean
   /** Undefined if Swarmdeck cannot write to the share. */
   readonly createFolder?: CreateFolder | undefined
+  /** The image that tests the share. */
+  readonly image: string
   /** True if the path comes from a stack file, so that no folder is suggested. */
   readonly isExactPath?: boolean
   readonly onSkipTest?: () => void
@@ -69,6 +70,7 @@ export function VolumeTargetPanel({
   blockedReason = null,
   needsNoCopy = false,
   createFolder,
+  image,
   isExactPath = false,
   onSkipTest,
 }: VolumeTargetPanelProps) {
@@ -87,15 +89,14 @@ export function VolumeTargetPanel({
   const folderText =
     typedFolder ?? (suggestsFolder && name !== '' ? suggestFreeFolder(name, options ?? {}, services) : '')
   const folder = device === undefined ? '' : normalizeFolderPath(folderText)
+  const newFolder = folder && mayCreate && createFolder ? { name: folder, create: createFolder } : undefined
   const sectionProps = {
     name: name || 'data',
     options: withFolder(options ?? {}, folder ?? ''),
-    isPending: form.isPending,
-    submit: (open: () => void) =>
-      form.submit(async (_, signal) => {
-        if (folder && mayCreate) await createFolder?.(folder, signal)
-        open()
-      }),
+    folderFields: {
+      ...(device !== undefined && image.trim() !== '' && { image }),
+      ...(newFolder && { createFolder: true }),
+    },
     profile,
     password,
     disabledReason:
@@ -139,12 +140,11 @@ export function VolumeTargetPanel({
             )}
           </div>
         )}
-        {target === 'stack' && <AddToStackSection {...sectionProps} showYaml={options !== null} />}
+        {target === 'stack' && (
+          <AddToStackSection {...sectionProps} newFolder={newFolder} showYaml={options !== null} />
+        )}
         {target === 'service' && <MountInServiceSection {...sectionProps} />}
         {target === 'nodes' && <CreateOnNodesSection {...sectionProps} />}
-        {form.failure !== null && (
-          <ErrorNotice error={form.failure} title="The folder could not be prepared." />
-        )}
         {needsNoCopy && target !== 'service' && (
           <p className={classes.description}>
             If you write the mount yourself, this export needs nocopy:{' '}
@@ -162,9 +162,8 @@ interface SectionProps {
   readonly profile: string | undefined
   readonly password: string
   readonly disabledReason: string | null
-  readonly isPending: boolean
-  /** Creates the volume's folder, then calls `open`. */
-  readonly submit: (open: () => void) => void
+  /** The action creates the folder, so that nothing changes before the user confirms. */
+  readonly folderFields: FolderFields
 }
 
 function AddToStackSection({
@@ -172,10 +171,9 @@ function AddToStackSection({
   options,
   password,
   disabledReason,
-  isPending,
-  submit,
+  newFolder,
   showYaml,
-}: SectionProps & { readonly showYaml: boolean }) {
+}: SectionProps & { readonly showYaml: boolean; readonly newFolder: NewFolder | undefined }) {
   const { connection } = useCluster()
   const addToStack = useAddToStack(connection.id)
   const yaml = volumeYaml(name, options)
@@ -195,7 +193,7 @@ function AddToStackSection({
       )}
       <div className={classes.submit}>
         <DisabledReason reason={disabledReason}>
-          <Button loading={isPending} onClick={() => submit(() => addToStack({ name, options, password }))}>
+          <Button onClick={() => addToStack({ name, options, password }, newFolder)}>
             Create in a stack…
           </Button>
         </DisabledReason>
@@ -204,7 +202,7 @@ function AddToStackSection({
   )
 }
 
-function MountInServiceSection({ name, options, profile, disabledReason, isPending, submit }: SectionProps) {
+function MountInServiceSection({ name, options, profile, disabledReason, folderFields }: SectionProps) {
   const { connection, services } = useCluster()
   const blocked = useDisabledReason('cluster')
   const noServicesReason = services.length === 0 ? 'This cluster has no services yet' : null
@@ -213,7 +211,7 @@ function MountInServiceSection({ name, options, profile, disabledReason, isPendi
       <MountDialog
         connectionId={connection.id}
         services={services.map((service) => service.name)}
-        volume={{ name, options, profile }}
+        volume={{ name, options, profile, folderFields }}
         control={control}
       />
     ))
@@ -224,16 +222,14 @@ function MountInServiceSection({ name, options, profile, disabledReason, isPendi
       </p>
       <div className={classes.submit}>
         <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
-          <Button loading={isPending} onClick={() => submit(mount)}>
-            Create in a service…
-          </Button>
+          <Button onClick={mount}>Create in a service…</Button>
         </DisabledReason>
       </div>
     </>
   )
 }
 
-function CreateOnNodesSection({ name, options, profile, disabledReason, isPending, submit }: SectionProps) {
+function CreateOnNodesSection({ name, options, profile, disabledReason, folderFields }: SectionProps) {
   const { nodes } = useCluster()
   const openActionDialog = useActionDialog()
   const blocked = useDisabledReason('cluster')
@@ -244,6 +240,7 @@ function CreateOnNodesSection({ name, options, profile, disabledReason, isPendin
     name,
     nodes: selectedNodeIds,
     options: { ...options },
+    ...folderFields,
     ...(profile === undefined ? {} : { profile }),
   } as const
   const toggle = (id: string) =>
@@ -268,9 +265,7 @@ function CreateOnNodesSection({ name, options, profile, disabledReason, isPendin
         <DisabledReason
           reason={blocked ?? disabledReason ?? (selectedNodeIds.length === 0 ? 'Choose a node' : null)}
         >
-          <Button loading={isPending} onClick={() => submit(() => openActionDialog(action))}>
-            Create on nodes…
-          </Button>
+          <Button onClick={() => openActionDialog(action)}>Create on nodes…</Button>
         </DisabledReason>
       </div>
     </>

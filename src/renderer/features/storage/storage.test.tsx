@@ -1,7 +1,7 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Navigate, Route, Routes } from 'react-router'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ShareTest, ShareTestLine } from '../../../shared/model/data/networkShare.ts'
 import type { NodeVolume, Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
@@ -244,13 +244,48 @@ describe('a new volume', () => {
     const yaml = screen.getByLabelText('YAML for the stack file')
     expect(yaml).toHaveTextContent('":/srv/site/wiki"')
     await userEvent.click(screen.getByRole('button', { name: 'Create in a stack…' }))
+    const confirm = await screen.findByRole('button', { name: 'Open the editor' })
+    expect(inputs).toEqual([])
+    await userEvent.click(confirm)
     await screen.findByText(/does not let this node mount/)
-    expect(screen.queryByRole('dialog')).toBeNull()
+    await userEvent.click(screen.getByRole('button', { name: 'Cancel' }))
     await userEvent.clear(screen.getByRole('textbox', { name: 'Folder in the share' }))
     expect(yaml).toHaveTextContent('":/srv/site"')
-    await userEvent.click(screen.getByRole('button', { name: 'Create in a stack…' }))
-    await screen.findByRole('dialog')
     expect(inputs).toMatchObject([{ share: { path: '/srv/site/wiki' }, createFolder: true }])
+  })
+
+  it('leaves the creation of its folder to the confirmed action', async () => {
+    const [testShare, preview] = [vi.fn(() => [test]), vi.fn(() => new Promise<never>(() => {}))]
+    renderCluster(<NewVolumePage />, {
+      answers: { ...answers, 'volumes.test': testShare, 'actions.preview': preview },
+    })
+    await fillShareForm()
+    await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'wiki')
+    await userEvent.click(screen.getByRole('button', { name: 'Continue without testing' }))
+    await userEvent.click(screen.getByText('On nodes'))
+    await userEvent.click(screen.getByRole('button', { name: 'Create on nodes…' }))
+    await waitFor(() =>
+      expect(preview.mock.lastCall?.at(0)).toMatchObject({ action: { createFolder: true } }),
+    )
+    expect(testShare).not.toHaveBeenCalled()
+  })
+
+  it('must be tested again after its password has changed', async () => {
+    const passed = { ...test, lines: [line()] }
+    renderCluster(
+      <Routes>
+        <Route path="/new" element={<NewVolumePage />} />
+        <Route path="*" element={<Navigate to="/new?share=%2F%2Fweb%40files%2Fteam" />} />
+      </Routes>,
+      { answers: { ...answers, 'volumes.test': () => [passed] } },
+    )
+    await userEvent.type(await screen.findByLabelText('Password'), 'right')
+    await userEvent.click(screen.getByRole('button', { name: 'Test on every node' }))
+    await screen.findByRole('table', { name: 'Test on each node' })
+    expect(screen.queryByText('Not tested on the nodes yet')).toBeNull()
+    await userEvent.type(screen.getByLabelText('Password'), 'x')
+    expect(screen.getByText('Not tested on the nodes yet')).toBeVisible()
+    expect(screen.queryByRole('table', { name: 'Test on each node' })).toBeNull()
   })
 
   it('is prefilled from an address in the URL', async () => {

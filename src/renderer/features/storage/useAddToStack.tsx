@@ -11,6 +11,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stackDrafts/addVolumeToDraft.ts'
 import { stackDraftKey, startDraft } from '../stackDrafts/stackDraft.ts'
+import type { NewFolder } from './useCreateShareFolder.ts'
 import classes from './Storage.module.css'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 
@@ -18,15 +19,21 @@ import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 type Stacks = ReadonlyMap<string, readonly string[]>
 
 /** Returns a function that opens the dialog. */
-export function useAddToStack(connectionId: string): (volume: VolumeForFile) => void {
+export function useAddToStack(connectionId: string): (volume: VolumeForFile, newFolder?: NewFolder) => void {
   const services = useClusterSelect((state) => state.services)
-  return (volume) => {
+  return (volume, newFolder) => {
     const stacks = new Map<string, string[]>()
     for (const { stack, name } of services) {
       if (stack !== null) stacks.set(stack, [...(stacks.get(stack) ?? []), name.slice(stack.length + 1)])
     }
     openDialog(`Use ${volume.name} in a stack`, (control) => (
-      <AddToStackDialog connectionId={connectionId} volume={volume} stacks={stacks} control={control} />
+      <AddToStackDialog
+        connectionId={connectionId}
+        volume={volume}
+        newFolder={newFolder}
+        stacks={stacks}
+        control={control}
+      />
     ))
   }
 }
@@ -34,13 +41,14 @@ export function useAddToStack(connectionId: string): (volume: VolumeForFile) => 
 interface AddToStackDialogProps {
   readonly connectionId: string
   readonly volume: VolumeForFile
+  readonly newFolder: NewFolder | undefined
   readonly stacks: Stacks
   readonly control: DialogControl
 }
 
 const newStackValue = ''
 
-function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackDialogProps) {
+function AddToStackDialog({ connectionId, volume, newFolder, stacks, control }: AddToStackDialogProps) {
   const { client, drafts } = useApi()
   const queries = useQueryClient()
   const navigate = useNavigate()
@@ -50,7 +58,8 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
   const { stack, service, target } = form.values
   const addsMount = stack === newStackValue || service !== null
   const path = containerPath.safeParse(target)
-  const open = async () => {
+  const open = async (_: unknown, signal: AbortSignal) => {
+    await newFolder?.create(newFolder.name, signal)
     const mount = path.success && addsMount ? { service: service ?? '', target: path.data } : null
     const { options } = volume
     // If the user may not run the test, assume the Linux default, root_squash.
@@ -81,7 +90,7 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
     <ConfirmForm
       onClose={control.close}
       onConfirm={() => form.submit(open)}
-      intro="The editor will open with the volume added to the stack file. Nothing changes until you deploy the stack."
+      intro={`The editor will open with the volume added to the stack file. ${newFolder ? `The folder ${newFolder.name} will be created on the share if it does not exist. Nothing else` : 'Nothing'} changes until you deploy the stack.`}
       confirm="Open the editor"
       busy={form.isPending}
       waiting={addsMount && !path.success}

@@ -7,6 +7,17 @@ import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 
 export type CreateFolder = (folder: string, signal: AbortSignal) => Promise<void>
 
+export interface NewFolder {
+  readonly name: string
+  readonly create: CreateFolder
+}
+
+/** The fields with which an action creates the folder itself. */
+export interface FolderFields {
+  readonly createFolder?: boolean
+  readonly image?: string
+}
+
 interface TestOptions {
   readonly password: string
   readonly profile: string | undefined

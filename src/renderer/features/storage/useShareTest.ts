@@ -20,9 +20,11 @@ export interface ShareTestRun {
     readonly createFolder?: boolean
   }) => void
   readonly stop: () => void
+  /** Stops the test and discards its result. */
+  readonly reset: () => void
 }
 
-type TestState = Omit<ShareTestRun, 'start' | 'stop'>
+type TestState = Omit<ShareTestRun, 'start' | 'stop' | 'reset'>
 const idle: TestState = { testedShare: null, test: null, running: false, stopped: false, error: null }
 
 export function useShareTest(connectionId: string): ShareTestRun {
@@ -58,7 +60,11 @@ export function useShareTest(connectionId: string): ShareTestRun {
     abortControllerRef.current?.abort()
     setState((before) => ({ ...before, running: false, stopped: true }))
   }, [])
-  return { ...state, start, stop }
+  const reset = useCallback(() => {
+    abortControllerRef.current?.abort()
+    setState(idle)
+  }, [])
+  return { ...state, start, stop, reset }
 }
 
 async function consumeProgress(

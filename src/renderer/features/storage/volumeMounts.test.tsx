@@ -29,10 +29,13 @@ const answers = {
 
 it('opens the stack editor with the volume and its mount added', async () => {
   const drafts = fakeDrafts()
-  const view = renderCluster(<VolumeTargetPanel options={nfs} profile={undefined} password="" />, {
-    answers: { ...answers, ...drafts.answers },
-    snapshot: { services: [web] },
-  })
+  const view = renderCluster(
+    <VolumeTargetPanel image="busybox" options={nfs} profile={undefined} password="" />,
+    {
+      answers: { ...answers, ...drafts.answers },
+      snapshot: { services: [web] },
+    },
+  )
   await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
   await userEvent.click(screen.getByRole('button', { name: 'Create in a stack…' }))
   const dialog = within(await screen.findByRole('dialog'))

@@ -20,7 +20,8 @@ import { compareLocations, getVolumeLocation } from '../volumes/volumeLocation.t
 import { readVolumeUsage, type VolumeInstance, type VolumeUsage } from '../volumes/volumeUsage.ts'
 import type { StoppedService } from '../stopServices.ts'
 import { checkVolumeName } from '../volumes/checkVolumeName.ts'
-import type { VolumeSpec } from '../volumes/volumeApi.ts'
+import { assertRemovable, type VolumeSpec } from '../volumes/volumeApi.ts'
+import { isScratch } from '../replaceData/scratchContainers.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { nodeNames, readServices, toSpecChange } from '../../services/index.ts'
@@ -105,6 +106,13 @@ export async function planMigration(
     throw new AppError(
       'engine.notFound',
       `The volume ${action.volume} was not found in any service or on any reachable node.`,
+    )
+  // The removal is the last step, but a container that no service owns would still be there by then.
+  for (const { node, holders } of action.removeOld ? usage.instances : [])
+    assertRemovable(
+      `${action.volume} on ${node.hostname}`,
+      holders.filter((each) => !each.task && !isScratch(each)),
+      true,
     )
   if (action.copy === true) assertDataReachable(action, usage)
   const copySources = action.copy === true ? selectCopySources(action, usage, requested) : []

@@ -68,6 +68,71 @@ test('tries another node, and assumes root_squash if no node can run the test', 
   })
 })
 
+test('fails instead of warning if the folder could not be created', async () => {
+  await expect(check({ createFolder: true }, mountFailed)).rejects.toBe(mountFailed)
+  expect(await check({ createFolder: true }, 'root')).toEqual({ noCopy: false, warnings: [] })
+})
+
+describe('a CIFS share', () => {
+  const withPassword = (password: string) => ({
+    type: 'cifs',
+    device: '//127.0.0.1/team',
+    o: `username=web,password=${password}`,
+  })
+
+  /** The server accepts only the password `right`. `stored` is the password of a volume that the node has. */
+  async function checkCifs(mount: Partial<NewMount>, stored?: string) {
+    let tested = ''
+    const fake = await fakeEngine(({ path, body }) => {
+      if (path === '/volumes/data')
+        return stored === undefined
+          ? undefined
+          : { body: { Name: 'data', Driver: 'local', Options: withPassword(stored) } }
+      if (path === '/containers/create') tested = JSON.stringify(body)
+      if (path.endsWith('/start') && tested.includes('password=') && !tested.includes('password=right'))
+        return {
+          status: 500,
+          body: {
+            message:
+              'failed to mount local volume: mount //127.0.0.1/team:/var/lib/docker/volumes/a/_data, data: username=web,password=********: permission denied',
+          },
+        }
+      return {
+        body: path.endsWith('/logs')
+          ? ''
+          : { Id: 'id', StatusCode: 0, State: { Status: 'exited', ExitCode: 0 } },
+      }
+    })
+    onTestFinished(() => fake.close())
+    const listed = { name: 'data', stack: null, options: withPassword('…'), passwordMark: '' }
+    const tools = toolsWith({
+      clusterState: async () => state,
+      nodeHost: async () => fakeHost({ engine: fake.engine }),
+      findVolumes: async () => new Map([['worker', [listed]]]),
+      logins: async () => null,
+    })
+    return checkNewMount({ name: 'data', service: 'web', image: 'busybox', ...mount }, tools, signal)
+  }
+
+  test.each<[string, (password: string) => ReturnType<typeof checkCifs>]>([
+    ['the request', (password) => checkCifs({ options: withPassword(password) })],
+    ['a volume that is mounted by name', (password) => checkCifs({}, password)],
+    [
+      'the node’s volume, which overrides the request',
+      (password) => checkCifs({ options: withPassword('other') }, password),
+    ],
+  ])('is tested with the password of %s', async (_, run) => {
+    await expect(run('wrong')).rejects.toMatchObject({ code: 'volume.mountFailed' })
+    expect(await run('right')).toEqual({ noCopy: false, warnings: [] })
+  })
+
+  test('causes only a warning for a new service', async () =>
+    expect(await checkCifs({ options: withPassword('wrong'), service: undefined })).toEqual({
+      noCopy: false,
+      warnings: [expect.stringContaining('cannot be mounted')],
+    }))
+})
+
 describe('an action on a squashed share', () => {
   const mount = { type: 'volume', source: 'data', target: '/data' }
   const raw = { Type: 'volume', Source: 'data', Target: '/data' }

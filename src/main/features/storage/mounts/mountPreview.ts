@@ -28,18 +28,23 @@ export async function previewMount(action: MountAction, context: ActionContext):
   ])
   const specs = [serviceContext.raw.Spec, mountedSpec(serviceContext.raw.Spec, action, volumeSpec)] as const
   const service = serviceContext.service.name
+  const kind = volumeKind(volumeSpec.driver, volumeSpec.options)
   const body = {
     subject: service,
     title: `Mount ${name} in ${service}?`,
     intro: `The volume will be mounted at ${target}${readOnly ? ', read-only' : ''}.`,
     consequences: [
       ...describeContents(volumeSpec, volume, serviceContext),
-      ...(action.noCopy === undefined && volumeKind(volumeSpec.driver, volumeSpec.options) === 'nfs'
+      ...(action.noCopy === undefined && (kind === 'nfs' || kind === 'cifs')
         ? [
             consequence(
               'idle',
-              'The share will be tested first.',
-              'Unless it is exported with no_root_squash, the mount gets nocopy, and the image’s files are not copied to it.',
+              action.createFolder === true
+                ? 'The folder will be created if it does not exist, and the share will be tested first.'
+                : 'The share will be tested first.',
+              kind === 'cifs'
+                ? ''
+                : 'Unless it is exported with no_root_squash, the mount gets nocopy, and the image’s files are not copied to it.',
             ),
           ]
         : []),

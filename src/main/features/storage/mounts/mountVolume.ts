@@ -101,7 +101,7 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
 
 /**
  * Throws AppError `input.invalid` if the target path already has a mount, or if a required password is not saved.
- * Throws AppError `volume.mountFailed` if the service's tasks could not use the NFS share.
+ * Throws AppError `volume.mountFailed` if the service's tasks could not use the share.
  */
 export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
@@ -112,10 +112,12 @@ export async function mountVolume(action: MountAction, context: ActionContext): 
     tools,
     signal,
   )
-  const { service, readOnly } = action
+  const { service, readOnly, createFolder, image } = action
   const check =
-    action.noCopy === undefined ? await tools.checkNewMount({ ...request, service, readOnly }, signal) : null
-  const checked = check?.noCopy ? { ...action, noCopy: true } : action
+    action.noCopy === undefined || createFolder === true
+      ? await tools.checkNewMount({ ...request, service, readOnly, createFolder, image }, signal)
+      : null
+  const checked = check?.noCopy ? { ...action, noCopy: action.noCopy ?? true } : action
   const { id, name, accepted } = await changeMounts(context, action, (spec) =>
     mountedSpec(spec, checked, request),
   )

@@ -1,4 +1,6 @@
 // Creates a volume on each selected node.
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ActionPreview } from '../../../../shared/state/operation.ts'
 import { type ActionOf, commandLine } from '../../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
@@ -10,11 +12,14 @@ import { consequence, pluralize, formatList } from '../../../core/actions/previe
 import { unmaskSharePassword } from '../shares/unmaskSharePassword.ts'
 import { resolveNodes } from './volumeUsage.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
-import { createVolume, isSameVolume, inspectVolume } from './volumeApi.ts'
+import { createVolume, isSameVolume, inspectVolume, type VolumeSpec } from './volumeApi.ts'
 
 export type CreateVolumeAction = ActionOf<'volume.create'>
 
-/** Throws AppError `engine.notFound` if a node does not exist, and `input.invalid` if a required password is not saved. */
+/**
+ * Throws AppError `engine.notFound` if a node does not exist, `object.name` if a node has the volume with other
+ * options, and `input.invalid` if a required password is not saved.
+ */
 export async function createVolumes(
   action: CreateVolumeAction,
   tools: ActionTools,
@@ -23,6 +28,17 @@ export async function createVolumes(
   const { name, driver, labels } = action
   const nodes = resolveNodes(await tools.clusterState(signal), action.nodes)
   const volumeSpec = { name, driver, labels, options: unmaskSharePassword(action, tools) }
+  const conflict = (await inspectNodes(nodes, volumeSpec, tools, signal)).find(({ is }) => is === 'other')
+  if (conflict !== undefined)
+    throw new AppError(
+      'object.name',
+      `${conflict.hostname} already has a volume named ${name} with different options.`,
+      {
+        hint: 'Choose another name, or migrate the existing volume.',
+      },
+    )
+  const { createFolder, image } = action
+  if (createFolder === true) await tools.checkNewMount({ ...volumeSpec, createFolder, image }, signal)
   const nodeSteps = nodes.map(({ id, hostname }) => ({
     title: `Create ${name} on ${hostname}`,
     run: async (stepSignal: AbortSignal) => {
@@ -46,6 +62,27 @@ export async function createVolumes(
   }
 }
 
+const inspectNodes = (
+  nodes: readonly SwarmNode[],
+  spec: VolumeSpec,
+  tools: ActionTools,
+  signal: AbortSignal,
+) =>
+  Promise.all(
+    nodes.map(async ({ id, hostname }) => {
+      const reachability = await checkReachability(tools, id, signal)
+      if (reachability.kind === 'failed')
+        return { hostname, is: 'unreached', why: reachability.error.message } as const
+      const existing = await inspectVolume(
+        await (await tools.nodeHost(id, signal)).engine(signal),
+        spec.name,
+        signal,
+      )
+      if (existing === null) return { hostname, is: 'free', why: '' } as const
+      return { hostname, is: isSameVolume(existing, spec) ? 'same' : 'other', why: '' } as const
+    }),
+  )
+
 export async function previewCreate(
   state: ClusterState,
   action: CreateVolumeAction,
@@ -55,20 +92,7 @@ export async function previewCreate(
   const { name, driver, labels } = action
   const nodes = resolveNodes(state, action.nodes)
   const volumeSpec = { name, driver, labels, options: unmaskSharePassword(action, tools) }
-  const nodeResults = await Promise.all(
-    nodes.map(async ({ id, hostname }) => {
-      const reachability = await checkReachability(tools, id, signal)
-      if (reachability.kind === 'failed')
-        return { hostname, is: 'unreached', why: reachability.error.message } as const
-      const existing = await inspectVolume(
-        await (await tools.nodeHost(id, signal)).engine(signal),
-        name,
-        signal,
-      )
-      if (existing === null) return { hostname, is: 'free', why: '' } as const
-      return { hostname, is: isSameVolume(existing, volumeSpec) ? 'same' : 'other', why: '' } as const
-    }),
-  )
+  const nodeResults = await inspectNodes(nodes, volumeSpec, tools, signal)
   const hostnamesWith = (is: (typeof nodeResults)[number]['is']): string[] =>
     nodeResults.filter((each) => each.is === is).map(({ hostname }) => hostname)
   const [nodesWithoutVolume, nodesWithSameVolume, nodesWithConflict] = [
@@ -86,7 +110,10 @@ export async function previewCreate(
         ? `Nothing will be mounted yet. Each node will mount ${address ?? 'the share'} when a container first uses the volume.`
         : 'Each node will get a separate volume. Data is not shared between nodes.',
     consequences: [
-      ...(nodesWithoutVolume.length === 0
+      ...(action.createFolder === true
+        ? [consequence('idle', 'The folder on the share will be created if it does not exist.')]
+        : []),
+      ...(nodesWithoutVolume.length === 0 || nodesWithConflict.length > 0
         ? []
         : [
             consequence(
@@ -109,7 +136,7 @@ export async function previewCreate(
             consequence(
               'bad',
               `${formatList(nodesWithConflict, 4)} ${nodesWithConflict.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
-              'The new volume cannot be created there. Other nodes are not affected.',
+              'Nothing will be created. Choose another name, or other nodes.',
             ),
           ]),
       ...nodeResults.flatMap((each) =>

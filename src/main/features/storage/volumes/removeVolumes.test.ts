@@ -1,4 +1,5 @@
-import { beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it, vi } from 'vitest'
+import { migrateVolume } from '../../../../shared/actions/storage.ts'
 import { MemorySwarm, volume } from '../../../../testing/engine/memorySwarm.ts'
 import { storageActions } from '../actions.ts'
 import { createVolume } from './volumeApi.ts'
@@ -48,6 +49,81 @@ it.each<[string, () => unknown, string | null]>([
     typedName,
     destructive: true,
   })
+})
+
+it.each<[string, () => unknown, () => unknown]>([
+  [
+    'a container uses one copy',
+    () => swarm.node3.addContainer('solo', mounts),
+    () => swarm.node3.containers.clear(),
+  ],
+  [
+    'one node is unreachable',
+    () => (swarm.node3.isReachable = false),
+    () => (swarm.node3.isReachable = true),
+  ],
+])('removes no copy while %s', async (_, arrange, resolve) => {
+  arrange()
+  const action = {
+    ...removal(true),
+    volumes: swarm.nodes.map((_, index) => ({ node: `node${index + 1}`, name: 'data' })),
+  }
+  const { consequences } = await swarm.settle(preview(action, swarm.context()))
+  expect(consequences.map(({ text }) => text)).toContainEqual(
+    expect.stringContaining('nothing will be removed'),
+  )
+  expect(await swarm.run(run(action, swarm.context()))).toMatch(/^refused/)
+  expect(swarm.nodes.map((node) => node.volumes.size)).toEqual([1, 1, 1])
+  resolve()
+  expect(await swarm.run(run(action, swarm.context()))).toMatch(/^converged/)
+})
+
+it('does not start a migration that could not remove the old volume', async () => {
+  swarm.node3.addContainer('solo', mounts, 'exited')
+  const migrate = (removeOld: boolean) => {
+    const input = {
+      kind: 'volume.migrate',
+      volume: 'data',
+      name: 'next',
+      options: {},
+      copy: false,
+      removeOld,
+    }
+    return swarm.run(storageActions['volume.migrate'].run(migrateVolume.schema.parse(input), swarm.context()))
+  }
+  expect(await migrate(true)).toMatch(/^refused.*solo/)
+  expect(await migrate(false)).toMatch(/^converged/)
+  swarm.node3.containers.clear()
+  expect(await migrate(true)).toMatch(/^converged/)
+})
+
+it('creates neither a volume nor its folder if one node has the name with other options', async () => {
+  const options = { type: 'nfs', o: 'addr=nas.invalid', device: ':/new' }
+  const checkNewMount = vi.fn(async () => ({ noCopy: false, warnings: [] }))
+  const create = (...nodes: string[]) => {
+    const context = swarm.context()
+    const action = {
+      kind: 'volume.create',
+      name: 'new',
+      driver: 'local',
+      labels: {},
+      createFolder: true,
+    } as const
+    return swarm.run(
+      storageActions['volume.create'].run(
+        { ...action, options, nodes },
+        { ...context, tools: { ...context.tools, checkNewMount } },
+      ),
+    )
+  }
+  swarm.node3.addVolume('new')
+  expect(await create('node1', 'node3')).toMatch(/^refused/)
+  expect([swarm.node1.volumes.has('new'), checkNewMount.mock.calls]).toEqual([false, []])
+  expect(await create('node1')).toMatch(/^converged/)
+  expect(checkNewMount).toHaveBeenCalledWith(
+    expect.objectContaining({ options, createFolder: true }),
+    expect.anything(),
+  )
 })
 
 it('does not report the creation of a volume that exists with other options', async () => {

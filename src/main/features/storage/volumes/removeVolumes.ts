@@ -12,13 +12,14 @@ import { checkReachability } from '../../nodes/index.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
 import { resolveNodes } from './volumeUsage.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
-import { listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.ts'
+import { assertRemovable, listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.ts'
 
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
 /**
  * Throws AppError `volume.inUse` if a service mounts one of the volumes, because the service's next task would get an
- * empty volume. `force` skips this check, but never removes a volume that a running container uses.
+ * empty volume. `force` skips this check, but never removes a volume that a running container uses. Checks every
+ * node before it removes anything.
  */
 export async function removeVolumes(
   engine: Engine,
@@ -30,6 +31,10 @@ export async function removeVolumes(
   if (!action.force) {
     const names = targets.map(({ name }) => name)
     await assertNotMounted(engine, names, signal)
+  }
+  for (const each of await inspectTargets(engine, targets, tools, signal)) {
+    if (each.kind === 'unreached') throw each.error
+    assertRemovable(`${each.name} on ${each.node.hostname}`, each.holders, action.force)
   }
   const removals = targets.map(({ node, name }) => ({
     title: `Remove ${name} from ${node.hostname}`,
@@ -88,6 +93,26 @@ const resolveTargets = (state: ClusterState, { volumes }: RemoveVolumesAction) =
     .map(({ node, name }) => ({ node: resolveNodes(state, [node])[0], name }))
     .flatMap(({ node, name }) => (node === undefined ? [] : [{ node, name }]))
 
+const inspectTargets = (
+  engine: Engine,
+  targets: ReturnType<typeof resolveTargets>,
+  tools: ActionTools,
+  signal: AbortSignal,
+) =>
+  Promise.all(
+    targets.map(async ({ node, name }) => {
+      const reachability = await checkReachability(tools, node.id, signal)
+      if (reachability.kind === 'failed')
+        return { kind: 'unreached', node, name, error: reachability.error } as const
+      const nodeEngine = await (await tools.nodeHost(node.id, signal)).engine(signal)
+      const [volume, holders] = await Promise.all([
+        inspectVolume(nodeEngine, name, signal),
+        listVolumeContainers(nodeEngine, name, signal, async () => engine),
+      ])
+      return { kind: 'reached', node, name, volume, holders } as const
+    }),
+  )
+
 export async function previewRemove(
   engine: Engine,
   state: ClusterState,
@@ -97,19 +122,7 @@ export async function previewRemove(
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const targets = resolveTargets(state, action)
   const mounts = await readServiceMounts(engine, signal)
-  const found = await Promise.all(
-    targets.map(async ({ node, name }) => {
-      const reachability = await checkReachability(tools, node.id, signal)
-      if (reachability.kind === 'failed')
-        return { kind: 'unreached', node, name, error: reachability.error } as const
-      const nodeEngine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-      const [volume, holders] = await Promise.all([
-        inspectVolume(nodeEngine, name, signal),
-        listVolumeContainers(nodeEngine, name, signal),
-      ])
-      return { kind: 'reached', node, name, volume, holders } as const
-    }),
-  )
+  const found = await inspectTargets(engine, targets, tools, signal)
   const reached = found.filter((each) => each.kind === 'reached')
   const names = [...new Set(targets.map(({ name }) => name))]
   const serviceNames = [
@@ -117,17 +130,17 @@ export async function previewRemove(
   ]
   const inUse = reached.filter(({ holders }) => holders.some(({ running, task }) => running || !task))
   const stoppedContainers = reached.filter((each) => !inUse.includes(each)).flatMap(({ holders }) => holders)
-  const existing = reached.filter(({ volume }) => volume !== null)
+  const existing = inUse.length > 0 ? [] : reached.filter(({ volume }) => volume !== null)
   const isShare = ({ volume }: (typeof reached)[number]): boolean =>
     volume !== null && ['nfs', 'cifs'].includes(volumeKind(volume.Driver, volume.Options))
   const shared = existing.filter(isShare)
-  const local = existing.filter((each) => !isShare(each) && !inUse.includes(each))
+  const local = existing.filter((each) => !isShare(each))
   const subject = names.length === 1 ? (names[0] ?? '') : pluralize(targets.length, 'volume')
   return {
     subject,
     title: `Remove ${subject}?`,
     intro:
-      names.length === 1
+      names.length === 1 && inUse.length === 0
         ? `Remove the volume from ${formatList(
             targets.map(({ node }) => node.hostname),
             6,
@@ -148,7 +161,7 @@ export async function previewRemove(
       ...inUse.map((each) =>
         consequence(
           'bad',
-          `${each.name} on ${each.node.hostname} is in use and will not be removed.`,
+          `${each.name} on ${each.node.hostname} is in use, so nothing will be removed.`,
           formatList(
             each.holders.map((container) => container.name),
             3,
@@ -189,7 +202,13 @@ export async function previewRemove(
           ]),
       ...found.flatMap((each) =>
         each.kind === 'unreached'
-          ? [consequence('warn', `${each.node.hostname} cannot be reached.`, each.error.message)]
+          ? [
+              consequence(
+                'bad',
+                `${each.node.hostname} cannot be reached, so nothing will be removed.`,
+                each.error.message,
+              ),
+            ]
           : [],
       ),
     ],

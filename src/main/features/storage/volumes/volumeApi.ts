@@ -233,15 +233,21 @@ export async function removeVolume(
   manager?: GetManager,
 ): Promise<boolean> {
   const containers = await listVolumeContainers(engine, name, signal, manager)
-  const removable = containers.filter(({ running, task }) => task && !running)
-  const blockingContainers = removeStopped
-    ? containers.filter((each) => !removable.includes(each))
-    : containers
-  if (blockingContainers.length > 0) throw inUseError(name, blockingContainers)
-  for (const { id } of removable)
+  assertRemovable(name, containers, removeStopped)
+  for (const { id } of containers)
     await orNull(deleteContainer(engine, id, signal, { about: 'a stopped container' }))
   await removePassiveFileHelpers(engine, { volume: [name] }, signal)
   return (await orNull(removeDockerVolume(engine, name, signal))) !== null
+}
+
+/** Throws AppError `volume.inUse` if the containers would make `removeVolume` fail. */
+export function assertRemovable(
+  name: string,
+  containers: readonly VolumeContainer[],
+  removeStopped: boolean,
+): void {
+  const blocking = containers.filter(({ running, task }) => !removeStopped || running || !task)
+  if (blocking.length > 0) throw inUseError(name, blocking)
 }
 
 function inUseError(name: string, containers: readonly VolumeContainer[]): AppError {

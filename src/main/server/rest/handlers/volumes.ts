@@ -20,6 +20,8 @@ const volumeBody = z.object({
   options: z.unknown().optional(),
   labels: z.unknown().optional(),
   profile: z.unknown().optional(),
+  createFolder: z.unknown().optional(),
+  image: z.unknown().optional(),
   /** IDs or hostnames. Defaults to all ready nodes. */
   nodes: z.array(z.string()).optional(),
   /** `nfs` and `cifs` describe a network share. Either one can be used instead of raw driver `options`. */
