@@ -31,5 +31,9 @@ export function isWaitingForNode(service: Service, node: SwarmNode): boolean {
  * Returns the node ID or hostname from a placement constraint such as `node.hostname == node1`. That node may no
  * longer be in the swarm.
  */
-export const findPinnedNodeReference = ({ constraints }: Service): string | undefined =>
+export const findPinnedNodeReference = ({
+  constraints,
+}: {
+  readonly constraints: readonly string[]
+}): string | undefined =>
   constraints.map((each) => /^node\.(?:hostname|id)\s*==\s*(\S+)/i.exec(each)?.[1]).find(Boolean)

@@ -15,7 +15,8 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { chooseBackup, type BackupChoice, type StoredBackup } from '../backups/index.ts'
 import { isNode, needsManager } from './nodeMapping.ts'
-import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
+import { findMoveTarget } from '../storage/index.ts'
+import { replaces, resolveNode } from '../../../shared/swarm/nodeIdentity.ts'
 
 export interface LostData {
   /** A volume name or a host path. */
@@ -141,13 +142,18 @@ export function findLostData(
 }
 
 /** The returned function lists the usable backups that hold a service's volume or host path, newest first. */
-function createBackupFinder(backups: readonly StoredBackup[], { services }: Swarm): BackupFinder {
+function createBackupFinder(backups: readonly StoredBackup[], state: Swarm): BackupFinder {
   // A share's data is not lost along with the node.
   const local = backups.filter(({ dataId }) => dataId?.startsWith('share:') !== true)
   const usable = [...Map.groupBy(local, ({ dataId }) => dataId).values()].flatMap(findRestoreCandidates)
   const byName = Map.groupBy(usable, ({ name }) => name)
-  const byStack = Map.groupBy(services.values(), ({ stack, id }) => stack ?? id)
-  return (source, { id, name, stack, database }) => {
+  const byStack = Map.groupBy(state.services.values(), ({ stack, id }) => stack ?? id)
+  return (source, service) => {
+    const { id, name, stack, database } = service
+    // A move takes the earlier backups along, so any that remain with its source node are of the old copy.
+    const isOld = ({ node }: StoredBackup): boolean =>
+      findPinnedNodeReference(service) !== node &&
+      findMoveTarget(service, source, resolveNode(node, state.nodes), state) !== null
     const dumps = database?.dumpedVolume === source ? (byName.get(name) ?? []) : []
     const mounted = (byStack.get(stack ?? id) ?? []).flatMap(({ data }) => nodeBoundSources(data))
     const files = [...new Set(mounted)]
@@ -155,7 +161,7 @@ function createBackupFinder(backups: readonly StoredBackup[], { services }: Swar
       .filter((each) => isInBackup(source, each))
     return [
       ...dumps.filter(({ kind }) => kind !== 'volume'),
-      ...files.filter(({ kind }) => kind === 'volume'),
+      ...files.filter((each) => each.kind === 'volume' && !isOld(each)),
     ].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
   }
 }

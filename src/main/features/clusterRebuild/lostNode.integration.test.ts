@@ -6,6 +6,7 @@ import { isWaitingForNode } from '../../../shared/swarm/lostNode.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { keychain } from '../../../testing/appFixture.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
+import { movedData } from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { rawService } from '../../../testing/engine/swarmObjects.ts'
@@ -101,6 +102,27 @@ async function plan({ services, backups, nodes = [...live, lost], tasks = [], pa
     text: consequences.map(({ text, detail }) => `${text} ${detail}`).join('\n'),
   }
 }
+
+test('ignores the backups of a copy that a move left behind', () => {
+  const onSpare = backup('uploads', 2, { node: 'spare', dataId: 'volume:uploads@spare' })
+  const find = (from: string, to: string, backups: StoredBackup[], constraints: string[] = []) => {
+    const web = service('web', ['uploads'], constraints, {
+      mode: { kind: 'replicated', replicas: 1 },
+      running: 0,
+      desired: 1,
+    })
+    const state = {
+      ...sampleState({ nodes: [...live, lost], services: [web] }),
+      dataFacts: movedData('web', 'uploads', from, to),
+    }
+    return findLostData('lost', state, backups).data.map(({ choice }) => choice?.backup.path)
+  }
+  expect(find('spare', 'lost', [backup('uploads'), onSpare])).toEqual(['uploads day1'])
+  expect(find('spare', 'lost', [onSpare], [PINNED])).toEqual([undefined])
+  expect(() => find('lost', 'spare', [backup('uploads', 3), onSpare])).toThrow('nothing to restore')
+  // The user has returned the service to that copy.
+  expect(find('lost', 'spare', [backup('uploads', 3), onSpare], [PINNED])).toEqual(['uploads day3'])
+})
 
 test('refuses to restore a node that is running', async () => {
   const scenario = { services: [service('web', ['uploads'], [PINNED])], backups: [backup('uploads')] }

@@ -120,7 +120,7 @@ export {
   removePinCommand,
   withConstraints,
 } from './temporaryConstraints.ts'
-export { mayRunOn, withLiveCopies } from './volumes/liveCopies.ts'
+export { findMoveTarget, mayRunOn, withLiveCopies } from './volumes/liveCopies.ts'
 export { isStandalone } from './volumes/isStandalone.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './volumes/nodeVolumes.ts'
 export { passwordFingerprint } from './shares/passwordFingerprint.ts'

@@ -54,6 +54,23 @@ test.each([
   expect(items.map((item) => item.preferredBy)).toEqual(preferredBy)
 })
 
+test('prefers the copy on the pinned node of a service without tasks, and reports an old copy in its place', () => {
+  const web = savedService('web', [], [uploads])
+  const TaskTemplate = {
+    ContainerSpec: { Mounts: [uploads] },
+    Placement: { Constraints: ['node.hostname==b'] },
+  }
+  const services = [{ ...web, spec: { ...web.spec, TaskTemplate } }]
+  const live = backupOf('uploads', 'b', 2, 900_000)
+  expect(plan({ services, data: [savedData(full), savedData(live)] }, [live, full]).items).toMatchObject([
+    { backup: live, preferredBy: ['web'], problems: [] },
+    { backup: full, preferredBy: [], problems: [] },
+  ])
+  expect(plan({ services, data: [savedData(full)] }, [full]).items).toMatchObject([
+    { problems: [{ isMissing: true, text: 'The backup of uploads is from a, but its service was on b.' }] },
+  ])
+})
+
 test('uses the last backup before the definition if the expected backup is gone', () => {
   const [later, gone, last, oldest] = [9, 4, 3, 2].map((day) => backupOf('uploads', 'a', day))
   const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(gone ?? full)] }

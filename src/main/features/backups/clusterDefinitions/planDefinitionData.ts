@@ -19,6 +19,8 @@ import { findCoverage, listOmittedPaths } from '../../../../shared/storage/pathC
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
+import { findPinnedNodeReference } from '../../../../shared/swarm/lostNode.ts'
+import { summarizeSpec } from '../../services/index.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { dataIdOfBackup } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
@@ -76,12 +78,23 @@ export function isTemporary({ spec }: SavedService): boolean {
   return readCanaryRecord(labels) !== null || readPreviewMark(labels) !== null
 }
 
+/** The nodes that the service ran on. If it had no tasks, the node of its pin. */
+function findSavedNodes({ nodeIds, spec }: SavedService, { nodes }: ClusterDefinition): string[] {
+  if (nodeIds.length > 0) return nodeIds
+  const pin = findPinnedNodeReference(summarizeSpec(spec))
+  return nodes.flatMap(({ id, hostname }) => (id === pin || hostname === pin ? id : []))
+}
+
 export type DefinitionData = ReturnType<typeof planDefinitionData>
 
 /** If several nodes had data with the same name, `items` lists the preferred copy first. */
 export function planDefinitionData({ definition, backups, pending, chosen }: DefinitionDataInput) {
   const readMounts = createMountReader(definition)
-  const services = definition.services.map((each) => ({ ...each, mounts: readMounts(each.spec) }))
+  const services = definition.services.map((each) => ({
+    ...each,
+    nodeIds: findSavedNodes(each, definition),
+    mounts: readMounts(each.spec),
+  }))
   const created = services.filter(({ name }) => pending.includes(name))
   const context = { definition, backups, services, created, chosen }
   const planned = definition.data.flatMap((item) => planItem(item, context) ?? [])
@@ -251,6 +264,17 @@ function planItem(item: SavedData, context: ItemContext): PlannedData | null {
     report(
       `The expected backup of ${name} is missing or damaged.`,
       `The backup from ${formatUtcTime(choice.backup.createdAt)} will be restored instead.`,
+    )
+  // Earlier releases backed up an old copy while the node of the live copy was down.
+  const hasLiveCopy = definition.data.some(
+    (each) =>
+      each.name === name &&
+      definition.nodes.some(({ id, hostname }) => id === each.nodeId && usedHostnames.includes(hostname)),
+  )
+  if (item.kind === 'volume' && !isShare && usedHostnames.length > 0 && !hasLiveCopy)
+    report(
+      `The backup of ${name} is from ${from.hostname}, but its service was on ${formatList(usedHostnames)}.`,
+      'It may be an old copy. Choose an earlier backup of the cluster.',
     )
   if (choice?.risk) report(choice.risk.text, choice.risk.detail, false)
   const mounts = context.services.flatMap(findMounts)

@@ -15,8 +15,8 @@ import { currentNodeId, findCurrentCopy, movesSince } from '../../../core/state/
 import { isScratch } from '../replaceData/scratchContainers.ts'
 import type { DriverConfig } from './volumeLocation.ts'
 
-type Swarm = Pick<ClusterState, 'services' | 'tasks' | 'nodes' | 'dataFacts'> &
-  Partial<Pick<ClusterState, 'info'>>
+type MoveFacts = Pick<ClusterState, 'nodes' | 'dataFacts'> & Partial<Pick<ClusterState, 'info'>>
+type Swarm = MoveFacts & Pick<ClusterState, 'services' | 'tasks'>
 
 interface Copy extends DriverConfig {
   readonly nodeId: string
@@ -71,11 +71,28 @@ export function findLiveCopies(search: CopySearch, state: Swarm): LiveCopies {
   return { liveNodes: readers.length > 0 || services.length === 0 ? readers : all, oldNodes: [] }
 }
 
+/** A service that was removed and created again may be meant to start over. */
+const listMoves = (service: Service, state: MoveFacts) =>
+  movesSince(service.createdAt, service, { ...state, clockAhead: state.info?.clockAhead })
+
+/** If a recorded move left the copy on `node` behind, returns the node that has the data now. */
+export function findMoveTarget(
+  service: Service,
+  name: string,
+  node: SwarmNode | undefined,
+  state: MoveFacts,
+): string | null {
+  const source = { source: name, path: isHostPath(name) ? name : (service.data.boundFolders?.[name] ?? null) }
+  const copy = node && findCurrentCopy(listMoves(service, state), service.name, node, source)
+  if (!copy || (!isHostPath(copy.volume) && copy.volume !== name)) return null
+  return resolveNode(copy.reference, state.nodes)?.id ?? currentNodeId(copy.reference, state.dataFacts)
+}
+
 /** Returns the nodes that may have the data of one service. */
 function locate(service: Service, used: readonly string[], search: CopySearch, state: Swarm): string[] {
   const { name, copies, readNodes } = search
   const { nodes, dataFacts } = state
-  const { mode, data, withoutData } = service
+  const { mode, withoutData } = service
   const all = copies.map(({ nodeId }) => nodeId)
   const isAllowed = (id: string): boolean => mayRunOn(service, nodes.get(id))
   const mayHaveCopy = (id: string): boolean => all.includes(id) || !readNodes.has(id)
@@ -93,22 +110,18 @@ function locate(service: Service, used: readonly string[], search: CopySearch, s
     .filter((node) => !readNodes.has(node.id) && isAllowed(node.id))
     .filter((old) => ![...nodes.values()].some((node) => replaces(node, old)))
     .map(({ id }) => id)
-  const moves = movesSince(service.createdAt, service, { ...state, clockAhead: state.info?.clockAhead })
   const pin = findPinnedNodeReference(service) ?? ''
   // A pin that names no known node may be a typo.
   const isPinnedToRemovedNode =
     resolveNode(pin, nodes) === undefined &&
-    (moves.some(({ target }) => target.reference === pin) ||
+    (listMoves(service, state).some(({ target }) => target.reference === pin) ||
       dataFacts?.formerNodes?.some(({ id, hostname }) => id === pin || hostname === pin))
   const candidates =
     [all.filter(isAllowed), unread, isPinnedToRemovedNode ? [pin] : []].find(({ length }) => length > 0) ??
     all
-  const source = { source: name, path: isHostPath(name) ? name : (data.boundFolders?.[name] ?? null) }
   const current = candidates.flatMap((id) => {
-    const node = nodes.get(id)
-    const copy = node && findCurrentCopy(moves, service.name, node, source)
-    if (!copy || (!isHostPath(copy.volume) && copy.volume !== name)) return id
-    const target = resolveNode(copy.reference, nodes)?.id ?? currentNodeId(copy.reference, dataFacts)
+    const target = findMoveTarget(service, name, nodes.get(id), state)
+    if (target === null) return id
     // If the pin contradicts the move, either copy may be the right one.
     return isAllowed(id) && !isAllowed(target) && nodes.has(target) ? [id, target] : target
   })
