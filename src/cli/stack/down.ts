@@ -1,7 +1,9 @@
 // Removes a stack, and asks first if that loses data.
 import { parseComposeRoot } from '../../main/features/stacks/index.ts'
+import { createFolderFinder } from '../../shared/compose/folderVolumes.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { VolumeInventory } from '../../shared/model/data/volume.ts'
+import type { StackSource } from '../../shared/model/swarm/stack.ts'
 import { joinNames } from '../../shared/text/strings.ts'
 import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import { recordOf, textOf } from '../../shared/util/json.ts'
@@ -14,7 +16,13 @@ export async function down(session: Session): Promise<number> {
   const { stack } = options
   const stacks = await client.stacks.list({ connectionId }, { signal: startDeadline() })
   const exists = stacks.some(({ name }) => name === stack)
-  const { volumes, kept, unread } = await findVolumes(session, exists)
+  const hasServices = stacks.some(({ name, services }) => name === stack && services > 0)
+  const { volumes, kept, folders, unread } = await findVolumes(session, hasServices)
+  if (folders.length > 0)
+    terminal.err(
+      `Keeping the volumes of mounted folders: ${folders.join(', ')}.`,
+      '  To delete one, run docker volume rm on its node after the removal.',
+    )
   if (!exists && volumes.length === 0) terminal.err(`There is no stack ${stack} on ${session.address}.`)
   else {
     const action = exists
@@ -57,19 +65,27 @@ export async function down(session: Session): Promise<number> {
   )
 }
 
-/** Docker labels a volume only when it creates it for the stack. As with Compose, an external volume stays. */
-async function findVolumes(session: Session, exists: boolean) {
+/** Docker labels a volume only when it creates it for the stack. As with Compose, external volumes and mounted folders stay. */
+async function findVolumes(session: Session, hasServices: boolean) {
   const { client, connectionId, options, startDeadline } = session
   const { stack } = options
   let inventory: VolumeInventory | undefined
   if (options.volumes)
     for await (inventory of client.volumes.read({ connectionId }, { signal: startDeadline() }))
       if (inventory.ended) break
-  const external = options.volumes ? await listExternalVolumes(session, exists) : []
+  const sources = options.volumes ? await readSources(session, hasServices) : {}
+  const external = sources.current ? listExternalVolumes(sources.current) : []
+  const findFolder = createFolderFinder(stack, sources.deployed)
+  const folders: string[] = []
   const copies = (inventory?.volumes ?? []).flatMap(({ name, on, services }) =>
-    on.flatMap(({ nodeId: node, labels }) => {
+    on.flatMap(({ nodeId: node, hostname, labels }) => {
       const isCreated = labels[STACK_LABEL] === stack
       if (!isCreated && services.every((each) => each.stack !== stack)) return []
+      const folder = findFolder(name, labels)
+      if (folder !== undefined) {
+        folders.push(`${name} on ${hostname} (${folder})`)
+        return []
+      }
       return {
         node,
         name,
@@ -80,20 +96,22 @@ async function findVolumes(session: Session, exists: boolean) {
   return {
     volumes: copies.flatMap(({ isOwn, ...volume }) => (isOwn ? volume : [])),
     kept: [...new Set(copies.flatMap(({ isOwn, name }) => (isOwn ? [] : name)))],
+    folders,
     unread: inventory?.nodes.flatMap(({ state, hostname }) => (state === 'read' ? [] : hostname)) ?? [],
   }
 }
 
-async function listExternalVolumes(
+async function readSources(
   { client, connectionId, options: { stack }, startDeadline }: Session,
-  exists: boolean,
-) {
+  hasServices: boolean,
+): Promise<{ readonly deployed?: StackSource | undefined; readonly current?: StackSource | undefined }> {
   const [target, call] = [{ connectionId, stack }, { signal: startDeadline() }]
-  const [last] = exists ? [] : await client.stacks.revisions(target, call)
-  if (!exists && last === undefined) return []
-  const { source } = await (last
-    ? client.stacks.revision({ ...target, revision: last.id }, call)
-    : client.stacks.export(target, call))
+  const last = (await client.stacks.revisions(target, call)).find(({ filesUnavailable }) => !filesUnavailable)
+  const deployed = last && (await client.stacks.revision({ ...target, revision: last.id }, call)).source
+  return { deployed, current: hasServices ? (await client.stacks.export(target, call)).source : deployed }
+}
+
+function listExternalVolumes(source: StackSource): string[] {
   return source.files
     .filter(({ path }) => source.compose.includes(path))
     .flatMap(({ text }) => Object.entries(recordOf(parseComposeRoot(text)['volumes'])))

@@ -41,13 +41,13 @@ const fileFlags: readonly Flag[] = [
   ...planFlags,
 ]
 const projectFlags: readonly Flag[] = [
-  { name: 'file', short: 'f', value: 'FILE', help: 'Compose file; repeatable' },
+  { name: 'file', short: 'f', value: 'FILE', help: 'Compose file, or none for the default; repeatable' },
   { name: 'project-name', short: 'p', value: 'NAME', help: 'name of the stack' },
   envFileFlag,
 ]
 const upFlags: readonly Flag[] = [
   ...projectFlags,
-  { name: 'profile', value: 'NAME', help: 'profile to enable; repeatable' },
+  { name: 'profile', value: 'NAME', help: 'profile to enable, or none; repeatable' },
   { name: 'dry-run', help: 'show the plan, and build and change nothing' },
   { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
   { name: 'domain', value: 'SERVICE=NAME', help: 'give a service a domain with HTTPS, or none; repeatable' },
@@ -103,7 +103,7 @@ export const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
     ...clusterFlags,
   ],
   down: [
-    { name: 'volumes', short: 'v', help: 'also delete the stack’s volumes and their data' },
+    { name: 'volumes', short: 'v', help: 'also delete the stack’s volumes, except for mounted folders' },
     { name: 'remove-orphans', help: 'no effect: the whole stack is removed' },
     { name: 'dry-run', help: 'show what would be removed' },
     { name: 'yes', short: 'y', help: 'skip confirmation, even if data is lost' },

@@ -57,7 +57,7 @@ export async function withRevisionOperand(session: Session, project: string): Pr
   }
 }
 
-/** The default is the release before the newest, which also undoes a failed deploy. */
+/** The default is the release before the newest, which also undoes a failed deploy and finishes a rollback. */
 export async function findRollbackTarget(session: Session): Promise<StackRevision> {
   const { stack, revision } = session.options
   const revisions = await readRevisions(session)
@@ -71,9 +71,14 @@ export async function findRollbackTarget(session: Session): Promise<StackRevisio
       revisions.find(({ id, number }) => id === revision || String(number) === revision) ??
       fail(`${stack} has no revision ${revision}.`)
     )
+  const [newest] = revisions
+  const previous = revisions.find(({ isPrevious }) => isPrevious)
+  if (previous && newest?.outcome === 'converged' && newest.rollbackTo === previous.number)
+    session.terminal.err(
+      `${stack} is already rolled back. To deploy another release, name its revision from swarmdeck history ${stack}.`,
+    )
   return (
-    revisions.find(({ isPrevious }) => isPrevious) ??
-    fail(`${stack} has no release before revision ${revisions[0]?.number} that is known to have run.`)
+    previous ?? fail(`${stack} has no release before revision ${newest?.number} that is known to have run.`)
   )
 }
 
@@ -84,7 +89,10 @@ export const findLiveRevision = async (session: Session): Promise<StackRevision 
 /** Names the revision, so that the command stays right after another deploy. */
 export async function suggestRollback(session: Session): Promise<void> {
   const revisions = await readRevisions(session).catch(() => [])
-  const previous = revisions.find(({ isPrevious }) => isPrevious)
+  // After a failed rollback, the default target is the revision that has just failed.
+  const previous = revisions.find(({ isPrevious, outcome }) =>
+    revisions[0]?.rollbackTo === undefined ? isPrevious : outcome === 'converged',
+  )
   // A successful revision did not cause the outage, so a rollback would not help.
   if (previous === undefined || revisions[0]?.outcome === 'converged') return
   const { stack, host, hostKey, context, cluster, dataDir: data, keyFile } = session.options

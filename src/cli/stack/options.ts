@@ -142,6 +142,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   const progress = parse('--progress', progressMode, lastValue('progress') ?? 'auto')
   return {
     verb,
+    args,
     /** If empty, `status` reports on the whole swarm, and other commands use the project's name. */
     stack: parse('STACK', stackName.optional(), stack) ?? '',
     /** A revision's number or ID. */

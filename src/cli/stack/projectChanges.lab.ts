@@ -142,7 +142,8 @@ test.skipIf(!canStartLab)(
     await check(FIRST, 'the first deploy')
     /** The versions that went live, oldest first. */
     const releases = [FIRST]
-    let [newest, hasFailedRevision] = [FIRST, false]
+    /** A rollback returns to the live version after a failed deploy, and after another rollback. */
+    let [newest, staysLive] = [FIRST, false]
     for (const [index, kind] of shuffleKinds().entries()) {
       const number = index + 1
       const step = `seed ${SEED}, change ${number} (${kind})`
@@ -150,18 +151,18 @@ test.skipIf(!canStartLab)(
       const withCode = { ...newest, code: number }
       let result
       if (kind === 'rollback') {
-        const target = hasFailedRevision ? live : releases.at(-2)
+        const target = staysLive ? live : releases.at(-2)
         result = await project.run('rollback notes')
         expect(result.code, `${step}\n${result.out}${result.err}`).toBe(target ? 0 : 1)
         if (target !== undefined && target !== live) releases.push(target)
-        hasFailedRevision = false
+        staysLive = target !== undefined
       } else if (kind === 'failed build' || kind === 'failed migration') {
         result = await up(
           withCode,
           kind === 'failed build' ? { 'src/broken': '' } : { 'sql/999.sql': `FAIL ${number};` },
         )
         expect(result.code, `${step}\n${result.out}${result.err}`).toBe(1)
-        hasFailedRevision ||= kind === 'failed migration'
+        staysLive ||= kind === 'failed migration'
       } else {
         newest = {
           code: withCode,
@@ -173,7 +174,7 @@ test.skipIf(!canStartLab)(
         expect(result.code, `${step}\n${result.out}${result.err}`).toBe(0)
         expect(result.out + result.err, step).not.toContain('Warning')
         releases.push(newest)
-        hasFailedRevision = false
+        staysLive = false
       }
       await check(releases.at(-1) ?? FIRST, `${step}\n${result.out}${result.err}`)
     }

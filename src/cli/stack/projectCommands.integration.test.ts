@@ -79,6 +79,7 @@ test('history and rollback need no stack name', async () => {
   await run(0, 'up')
   expect(await run(0, 'history')).toBe(await run(0, 'history shop'))
   expect(await run(0, 'rollback')).toContain('Rollback to revision 1')
+  expect(await run(0, 'rollback')).toMatch(/Rollback to revision 1[^]*No changes[^]*already rolled back/)
   expect(await run(0, 'rollback 2')).toContain('Rollback to revision 2')
   expect(await run(0, 'rollback -p shop 1')).toContain('Rollback to revision 1')
   expect(await run(0, 'status')).toMatch(/^Swarm on/)
@@ -106,6 +107,27 @@ test('down keeps the volumes, and asks before it deletes them', async () => {
   expect(await run(0, 'down')).toContain('There is no stack shop')
   await run(0, 'down -v', { confirm: async () => true })
   expect(await listVolumes()).not.toContain('shop_data')
+})
+
+test('down -v keeps the volumes of mounted folders, and names them', async () => {
+  const { run, write, docker } = await start()
+  write({
+    'compose.yaml': compose('1.27', 'app: { image: "nginx:1.27", restart: always, volumes: [./pics:/up] }'),
+  })
+  // A local Engine would mount the folder itself.
+  await run(0, 'up --choose services.app.volumes./up=local')
+  for (const _ of ['with the stack', 'after its removal']) {
+    expect(await run(0, 'down -v --yes')).toMatch(/Keeping .*shop_pics on \S+ \(pics\)/)
+    const names = (await docker.listVolumes()).Volumes.map(({ Name }) => Name)
+    expect([names.includes('shop_pics'), names.includes('shop_data')]).toEqual([true, false])
+  }
+})
+
+test('down -v removes a stack that has only its network left', async () => {
+  const { run, docker } = await start()
+  await docker.listVolumes()
+  for (const { ID } of await docker.listServices()) await docker.getService(ID).remove()
+  expect(await run(0, 'down -v --yes')).toContain('shop was removed')
 })
 
 test.each([['down -v --yes'], ['down', 'down -v --yes']])('%s keeps external volumes', async (...lines) => {

@@ -1,12 +1,16 @@
 // Finds and reads a Compose project as `docker compose` does.
 import { readdir, readFile } from 'node:fs/promises'
-import { basename, delimiter, dirname, join, parse, resolve } from 'node:path'
+import { basename, delimiter, dirname, isAbsolute, join, parse, resolve } from 'node:path'
 import { dotEnvOf, variablesOf } from '../../main/core/compose/load/loadFiles.ts'
 import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
 import { findProjectName } from '../../main/core/compose/resolve/resolveProject.ts'
-import { relativePosixPath } from '../../main/core/platform/paths.ts'
+import { isInsideFolder, relativePosixPath } from '../../main/core/platform/paths.ts'
 import { findDefaultFiles, readComposeFiles, stackFileOf } from '../../main/features/stacks/index.ts'
-import { NAMED_OVERRIDE_CHOICE } from '../../shared/compose/projectRecord.ts'
+import {
+  ENV_FILES_CHOICE,
+  FILES_FOLDER_CHOICE,
+  NAMED_OVERRIDE_CHOICE,
+} from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import {
   stackName,
@@ -23,13 +27,20 @@ export interface Project {
   readonly folder: string
   /** Its `env` has all of the shell's variables, because only the translated files show which are used. */
   readonly source: StackSource
-  /** Includes the override file if it was named, and not merely found. */
+  /** They record the named files. An override file is included if it was named, and not merely found. */
   readonly choices: AdaptChoices
+  /** The folder that `up` uses without `-f`. Recorded paths are relative to it, so that they fit every clone. */
+  readonly root: string
+  /** Whether a flag or its variable is set. `variables` stands for the profiles and the env files. */
+  readonly named: { readonly files: boolean; readonly variables: boolean }
 }
 
-async function locateProject(options: Options, terminal: Terminal) {
+const withoutNone = (values: readonly string[]): string[] => values.filter((each) => each !== 'none')
+
+async function locateProject(flags: Options, terminal: Terminal) {
+  const options = { ...flags, files: withoutNone(flags.files) }
   const { COMPOSE_ENV_FILES: listed, COMPOSE_DISABLE_ENV_FILE: disabled = '' } = terminal.env
-  const envFiles = options.envFiles.length > 0 || !listed ? options.envFiles : listed.split(',')
+  const envFiles = options.envFiles.length > 0 || !listed ? withoutNone(options.envFiles) : listed.split(',')
   const readsDotEnv = envFiles.length === 0 && !/^(1|t|true)$/i.test(disabled)
   const given = await readVariables({ ...options, envFiles }, terminal)
   // Without -f, the current folder's `.env` can set COMPOSE_FILE. Its values override the `.env` next to those files.
@@ -38,12 +49,15 @@ async function locateProject(options: Options, terminal: Terminal) {
   const folder = dirname(paths[0] ?? '')
   const env = folder === resolve(terminal.cwd) ? given : { ...local, ...given }
   const compose = paths.map((path) => relativePosixPath(folder, path))
-  return { folder, compose, env, readsDotEnv, hasNamedFiles }
+  return { folder, compose, env, envFiles, readsDotEnv, hasNamedFiles }
 }
 
 /** Throws AppError `input.invalid` if there is no project, or if a file cannot be read. */
 export async function readProject(options: Options, terminal: Terminal): Promise<Project> {
-  const { folder, compose, env, readsDotEnv, hasNamedFiles } = await locateProject(options, terminal)
+  const { folder, compose, env, envFiles, readsDotEnv, hasNamedFiles } = await locateProject(
+    options,
+    terminal,
+  )
   // Unlike a caller of the browser host, the user of a terminal may read any file.
   const read = await readComposeFiles(folder, compose, terminal.interrupt, parse(folder).root, env)
   // `--env-file` replaces `.env`, which a service may still use as its `env_file`.
@@ -53,15 +67,28 @@ export async function readProject(options: Options, terminal: Terminal): Promise
     ...read,
     files: read.files.filter(isUsed),
     env,
-    profiles: options.profiles,
+    profiles: withoutNone(options.profiles),
     origin: { folder: read.origin?.folder ?? folder, home: terminal.homeDir },
     ...(!readsDotEnv && { readsDotEnv }),
   }
 
+  const root = dirname((await findDefaultPaths(terminal.cwd))[0] ?? join(terminal.cwd, 'compose.yaml'))
+  const toRecorded = (path: string) =>
+    isAbsolute(path) && !isInsideFolder(root, path)
+      ? path
+      : relativePosixPath(root, resolve(terminal.cwd, path))
+  // An empty choice removes the stored one.
   const choices = {
+    [FILES_FOLDER_CHOICE]: hasNamedFiles ? { text: relativePosixPath(root, folder) || '.' } : {},
+    [ENV_FILES_CHOICE]: envFiles.length > 0 ? { text: envFiles.map(toRecorded).join('\n') } : {},
     [NAMED_OVERRIDE_CHOICE]: { on: hasNamedFiles && /\.override\.ya?ml$/.test(compose[1] ?? '') },
   }
-  return { stack: options.stack || nameStack(source, folder), folder, source, choices }
+  const profiles = variablesOf(source, { variables: {} }).lookup('COMPOSE_PROFILES')
+  const named = {
+    files: hasNamedFiles || options.files.length > 0,
+    variables: [options.profiles, options.envFiles, envFiles].flat().length > 0 || Boolean(profiles),
+  }
+  return { stack: options.stack || nameStack(source, folder), folder, source, choices, root, named }
 }
 
 /** Reads only the files that can name the project, so that a mistake in another file does not block `logs`. */
@@ -98,12 +125,15 @@ async function findFiles({ verb, files }: Options, env: StackSource['env'], { cw
   const listed = env['COMPOSE_FILE']?.split(env['COMPOSE_PATH_SEPARATOR'] || delimiter) ?? []
   const named = files.length > 0 ? files : listed.filter((path) => path !== '')
   if (named.length > 0) return { paths: named.map((path) => resolve(cwd, path)), hasNamedFiles: true }
-  for (let folder = cwd; ; folder = dirname(folder)) {
-    const found = findDefaultFiles(await readdir(folder).catch(() => []))
-    if (found.length > 0) return { paths: found.map((name) => join(folder, name)), hasNamedFiles: false }
-    if (folder === dirname(folder))
-      throw new AppError('input.invalid', `There is no Compose file in ${cwd} or its parent folders.`, {
-        hint: `Run the command in the project’s folder, or ${verb === 'up' ? 'pass the file with -f' : 'name the stack with -p'}.`,
-      })
-  }
+  const paths = await findDefaultPaths(cwd)
+  if (paths.length > 0) return { paths, hasNamedFiles: false }
+  throw new AppError('input.invalid', `There is no Compose file in ${cwd} or its parent folders.`, {
+    hint: `Run the command in the project’s folder, or ${verb === 'up' ? 'pass the file with -f' : 'name the stack with -p'}.`,
+  })
+}
+
+async function findDefaultPaths(folder: string): Promise<string[]> {
+  const found = findDefaultFiles(await readdir(folder).catch(() => []))
+  if (found.length === 0 && folder !== dirname(folder)) return findDefaultPaths(dirname(folder))
+  return found.map((name) => join(folder, name))
 }

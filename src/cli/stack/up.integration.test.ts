@@ -106,9 +106,87 @@ test('remembers that the override file was chosen, but not that it was named', a
     'compose.override.yaml': 'services: { web: { environment: { DEBUG: "1" } } }',
   })
   expect(await project.run('up -f compose.yaml -f compose.override.yaml')).toMatchObject({ code: 0 })
-  expect(await project.plan()).toMatchObject({ changes: true })
-  expect(await project.run('up --choose override=in')).toMatchObject({ code: 0 })
+  expect((await project.plan()).error?.hint).toContain('up -f compose.yaml -f compose.override.yaml')
+  expect(await project.plan('-f none')).toMatchObject({ changes: true })
+  expect(await project.run('up -f none --choose override=in')).toMatchObject({ code: 0 })
   expect(await project.plan()).toMatchObject({ changes: false })
+})
+
+const stages = {
+  'compose.yaml': web('    environment: { MODE: dev }\n  tools: { image: nginx, profiles: [jobs] }\n'),
+  'deploy/prod.yml': 'services: { web: { environment: { MODE: prod } } }',
+  'prod.env': 'TAG=2',
+}
+const PRODUCTION = '-f compose.yaml -f deploy/prod.yml --profile jobs --env-file prod.env'
+
+test('refuses to deploy without the flags of the last deploy, and prints a command that works', async () => {
+  const project = create(stages)
+  expect(await project.run(`up ${PRODUCTION}`)).toMatchObject({ code: 0 })
+  const refused = await project.run('up --yes')
+  expect(refused).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`swarmdeck up ${PRODUCTION} --yes\n`),
+  })
+  expect(await project.plan(PRODUCTION)).toMatchObject({ ok: true, changes: false })
+
+  const cwd = join(project.folder, 'deploy')
+  const [, flags = ''] = /run: swarmdeck up (.*)/.exec((await project.run('up', { cwd })).err) ?? []
+  expect(await project.plan(flags, { cwd })).toMatchObject({ ok: true, changes: false })
+  expect((await project.plan('--profile jobs')).error?.message).toMatch(
+    /with -f compose.yaml -f \S+prod.yml\. /,
+  )
+})
+
+test('offers the flags of the last deploy in a terminal', async () => {
+  const project = create(stages)
+  await project.run(`up ${PRODUCTION}`)
+  expect(await project.run('up', { confirm: async () => false })).toMatchObject({ code: 1 })
+  const { code, out } = await project.run('up', {
+    confirm: async (question) => question.includes(PRODUCTION),
+  })
+  expect([code, out]).toEqual([0, expect.stringMatching(/No changes.*Revision 1 is live/s)])
+})
+
+test('explicit flags win with a warning, and none clears them', async () => {
+  const project = create(stages)
+  await project.run(`up ${PRODUCTION}`)
+  const { field, err } = await project.plan('-f compose.yaml')
+  expect(field('environment.MODE')).toBe('dev')
+  expect(err).toContain('the last one used deploy/prod.yml, the profile jobs and an env file instead of .env')
+  expect(await project.run('up -f none --profile none --env-file none')).toMatchObject({ code: 0 })
+  expect(await project.plan()).toMatchObject({ ok: true, changes: false })
+})
+
+test.each<[string, string, Files, Terminal['env']?]>([
+  ['the default files', '-f compose.yaml --env-file .env', { 'compose.override.yaml': 'services: {}' }],
+  [
+    'files that COMPOSE_FILE now names',
+    '-f deploy/prod.yml -f compose.yaml',
+    {},
+    { COMPOSE_FILE: 'compose.yaml' },
+  ],
+  ['a profile that .env now names', '--profile jobs', { '.env': 'COMPOSE_PROFILES=jobs' }],
+  ['a profile that is a stored choice', '--profile jobs --choose profiles.jobs=in', {}],
+])('needs no flags after a deploy with %s', async (_, flags, later, env = {}) => {
+  const project = create({ ...stages, '.env': '' })
+  expect(await project.run(`up -p ${project.name} ${flags}`)).toMatchObject({ code: 0 })
+  project.write(later)
+  expect(await project.plan('', { env })).toMatchObject({ ok: true })
+})
+
+test('tells a file in another folder from the default file of the same name', async () => {
+  const project = create({ 'compose.yaml': web(), 'deploy/compose.yaml': web() })
+  await project.run(`up -p ${project.name} -f deploy/compose.yaml`)
+  expect((await project.plan()).error?.message).toContain('with -f deploy/compose.yaml.')
+})
+
+test('a project without services is an error', async () => {
+  const project = create({ 'compose.yaml': web('    profiles: [web]\n') })
+  expect(await project.run('up --yes')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('no services'),
+  })
+  expect(await project.run('up --profile web')).toMatchObject({ code: 0 })
 })
 
 test('includes a profile that an earlier deploy excluded', async () => {

@@ -5,6 +5,7 @@ import { readProjectRecord, type ProjectRecord } from '../../shared/compose/proj
 import { AppError } from '../../shared/errors.ts'
 import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { deploy } from './deploy.ts'
+import { withForgottenFlags } from './forgottenFlags.ts'
 import type { Options } from './options.ts'
 import { canConfirm, planFiles, showPlan } from './plan.ts'
 import { readProject } from './readProject.ts'
@@ -26,10 +27,11 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
     const commit = project.source.code ? `: ${formatCode(project.source.code)}` : ''
     if (!options.quiet || canConfirm(session)) terminal.out(`${project.stack} on ${address}${commit}`)
     const stored = newest?.filesUnavailable ? undefined : newest && { ...target, revision: newest.id }
-    const previous =
-      stored && readProjectRecord((await client.stacks.revision(stored, { signal: startDeadline() })).source)
+    const last = stored && (await client.stacks.revision(stored, { signal: startDeadline() })).source
+    const previous = last && readProjectRecord(last)
     const isNew = await checkOrigin(session, previous)
-    const source = await translate(session, project, isNew, report)
+    const completed = last ? await withForgottenFlags(session, project, last) : project
+    const source = await translate(session, completed, isNew, report)
     const plan = async (isBuilt = false): Promise<StackPlan> => {
       const planning = planFiles(session, source, options.rebuild && !isBuilt)
       const planned = await withStatus(session, () => 'Planning', planning)

@@ -16,6 +16,10 @@ export const BUILD_NODE_CHOICE = 'buildOn'
 export const OVERRIDE_CHOICE = 'override'
 /** The ID of the choice that is `on` if the last command named the override file, which then is included. */
 export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
+/** The ID of the choice whose `text` is the folder of the first file that `up` was given. */
+export const FILES_FOLDER_CHOICE = 'filesFolder'
+/** The ID of the choice whose `text` has the paths of `up --env-file`, one in each line. */
+export const ENV_FILES_CHOICE = 'envFiles'
 /** Increase it if the same files are translated differently, so that a merge does not mistake that for an edit. */
 export const TRANSLATOR_VERSION = 2
 

@@ -60,7 +60,8 @@ export async function readOrigin(
         const hint = `${newest.author ?? newest.who} deployed ${stack} from ${path}. To deploy it from another folder, choose that folder on the Deploy page, and name the stack ${stack}.`
         throw new AppError(code, message, { hint, cause })
       })
-    return translate(source, choices)
+    // After `up --env-file`, the folder's `.env` must not set the variables that the env file left unset.
+    return translate({ ...source, readsDotEnv: earlier.readsDotEnv }, choices)
   }
   if (git === undefined) return null
   if (draft !== null && deployed?.git?.url !== git.url) {

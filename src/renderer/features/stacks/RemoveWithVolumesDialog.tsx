@@ -5,6 +5,7 @@ import { useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import { createFolderFinder } from '../../../shared/compose/folderVolumes.ts'
 import type { Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -13,6 +14,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatList } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import { isOlderVolume } from './olderVolumes.ts'
+import { useDeployedSource } from './useDeployedSource.ts'
 import classes from './StackPage.module.css'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
@@ -30,6 +32,7 @@ interface VolumeOption {
   readonly hostname: string
   readonly name: string
   readonly isOlder: boolean
+  readonly labels: Readonly<Record<string, string>>
 }
 
 export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWithVolumesDialogProps) {
@@ -62,17 +65,24 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
     ],
     [removal, volumeOptions, selectedKeys],
   )
+  const source = useDeployedSource(connectionId, nameOf(removal))
+  const findFolder = useMemo(() => createFolderFinder(nameOf(removal), source), [removal, source])
+  const describe = ({ name, labels, isOlder }: Omit<VolumeOption, 'key' | 'hostname'>) => {
+    const folder = findFolder(name, labels)
+    if (folder !== undefined) return `Holds the mounted folder ${folder}`
+    return isOlder ? `Existed before ${nameOf(removal)} was deployed` : undefined
+  }
   const failedNodes = inventory?.nodes.filter((node) => node.state === 'failed') ?? []
   return (
     <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(removal)}`} hasField={false}>
       {volumeOptions.length > 0 && (
         <fieldset className={classes.volumes}>
           <legend>Also remove these volumes and their data</legend>
-          {volumeOptions.map(({ key, hostname, name, isOlder }) => (
+          {volumeOptions.map(({ key, hostname, name, ...option }) => (
             <Checkbox
               key={key}
               label={`${name} on ${hostname}`}
-              description={isOlder ? `Existed before ${nameOf(removal)} was deployed` : undefined}
+              description={describe({ name, ...option })}
               checked={selectedKeys.includes(key)}
               onChange={(event) => {
                 const { checked } = event.currentTarget
@@ -122,7 +132,7 @@ function volumesOf(
       const isNew =
         isOlder === false && (action.kind === 'app.remove' || labels[STACK_LABEL] === action.stack)
       if (action.volumes?.length === 0 && !isNew) return []
-      return { key: `${nodeId} ${name}`, node: nodeId, hostname, name, isOlder: isOlder === true }
+      return { key: `${nodeId} ${name}`, node: nodeId, hostname, name, labels, isOlder: isOlder === true }
     }),
   )
 }

@@ -23,12 +23,16 @@ export interface Revision {
   readonly number: number
   readonly release: Release
   readonly isRotation: boolean
+  /** The ID of a rollback's target. */
+  readonly restores?: string | undefined
+  readonly isDetached?: boolean | undefined
 }
 
 export interface Expectation {
   /** A success must run one of these. There are two only if the manual allows either secret. */
   readonly releases: readonly [Release, ...Release[]]
   readonly mayRefuse?: boolean
+  readonly restores?: string
 }
 
 const SHARED_REVISIONS = 5
@@ -53,8 +57,14 @@ export class TeamModel {
     return this.revisions[0]?.release ?? this.running
   }
 
-  /** A repeated deploy and a rotation are not releases. */
+  /** A repeated deploy and a rotation are not releases. A repeated rollback stays back. */
   get defaultRollbackTarget(): Revision | undefined {
+    const find = (id?: string) => this.revisions.find((each) => each.id === id)
+    const ageOf = (each?: Revision): number =>
+      each?.restores ? ageOf(find(each.restores)) : (each?.number ?? 0)
+    const [newest] = this.revisions
+    const left = this.revisions.find((each) => ageOf(each) !== ageOf(newest))
+    if (newest?.restores && (newest.isDetached || ageOf(left) > ageOf(newest))) return find(newest.restores)
     const candidates = this.revisions.filter(({ release }, index) => index === 0 || !isBroken(release))
     return candidates.find(({ release }, index) => {
       const newer = candidates[index - 1]
@@ -71,7 +81,7 @@ export class TeamModel {
   }
 
   expectRollback(
-    { release }: Revision,
+    { id: restores, release }: Revision,
     isPipeline: boolean,
     existingSecrets: ReadonlySet<string>,
   ): Expectation {
@@ -79,8 +89,10 @@ export class TeamModel {
     const crossesRotation = [...this.rotatedSecrets].some(
       (each) => getStep(release.secret) < getStep(each) && getStep(each) <= getStep(kept.secret),
     )
-    if (isPipeline && crossesRotation && this.rotatedSecrets.has(kept.secret)) return { releases: [kept] }
+    if (isPipeline && crossesRotation && this.rotatedSecrets.has(kept.secret))
+      return { releases: [kept], restores }
     return {
+      restores,
       releases: isPipeline && crossesRotation ? [release, kept] : [release],
       mayRefuse: !existingSecrets.has(release.secret),
     }

@@ -67,8 +67,8 @@ export async function runSequence(swarm: Swarm, seed: number, timesEach: number)
     // Only a change to one service sets `saved`, and it does not reach the worker.
     if (step.saved === undefined && !isBroken(release))
       expect(await observer.readWorkerFolders()).toEqual(listWorkerFolders(release))
-    const { saved = release, isRotation = false } = step
-    model.record(release, { ...newest, release: saved, isRotation })
+    const { saved = release, isRotation = false, restores, isDetached } = step
+    model.record(release, { ...newest, release: saved, isRotation, restores, isDetached })
     if (!(step.mayBeUnsaved && /was not updated|did not finish deploying/.test(output)))
       expect(model.saved, 'Every change adds a revision').toEqual(saved)
     return true

@@ -5,7 +5,7 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
 import { keyOf, mapIn, textIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
-import { folderLabel } from './generatedNames.ts'
+import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
 
 export interface DeployedProject {
   readonly record: ProjectRecord

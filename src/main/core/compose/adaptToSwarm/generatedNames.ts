@@ -33,17 +33,8 @@ export function uniqueName(
 export const pathOnNodes = (stack: string, path: string, enteredPath: string): string =>
   enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(PATH_PREFIX, '')}`
 
-/**
- * The label on a volume that replaces a bind-mounted project folder. Its value is the folder to copy into the
- * volume at deploy time.
- */
-export const folderLabel = 'swarmdeck.folder'
-
 /** The volume label that holds the digest of the files copied from a project's folder. */
 export const folderDigestLabel = 'swarmdeck.folder-digest'
-
-/** Marks a volume that is named after its files, and that no service writes to. Such a copy can be removed. */
-export const folderCopyLabel = 'swarmdeck.folder-copy'
 
 export const digestFiles = (files: readonly StackFile[]): string =>
   hash('sha256', JSON.stringify(files.map(({ path, text }) => `${path}\0${text}`).toSorted())).slice(0, 8)

@@ -61,7 +61,7 @@ export class ContextUpload {
       (await syncFiles(call, { entries, timeOf, read: readChecked })) ? 'ok' : 'internal'
     try {
       if (call.metadata('dir-name')[0] === 'context') {
-        // BuildKit encodes paths that are not ASCII in an ambiguous way. Sending more than it needs is harmless.
+        // Each version of BuildKit encodes paths that are not ASCII differently. Sending more than it needs is harmless.
         const sources = call.metadata('followpaths-encoded').length > 0 ? [] : call.metadata('followpaths')
         const visible = context.entries.filter(({ isIgnored }) => isIgnored !== true)
         const entries = selectEntries(visible, sources)
@@ -145,7 +145,7 @@ const sizeOf = ({ content }: TarEntry): number => (content.kind === 'file' ? con
 
 /** Returns the entries that the sources of `COPY` need. If a source is hard to match or leads through a link, that is all. */
 function selectEntries(entries: readonly TarEntry[], sources: readonly string[]): readonly TarEntry[] {
-  if (sources.length === 0 || sources.some((source) => /\*\*|[\\[]|(^|\/)\.\.(\/|$)/.test(source)))
+  if (sources.length === 0 || sources.some((source) => /\*\*|[\\[]|[^ -~]|(^|\/)\.\.(\/|$)/.test(source)))
     return entries
   const patterns = sources.map((source) => source.split('/').filter((part) => part !== '' && part !== '.'))
   const isOnTheWay = ({ path }: TarEntry) => {

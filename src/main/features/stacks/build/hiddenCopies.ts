@@ -2,7 +2,7 @@
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
-import { folderLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
 import type { BuildDigest } from './hashBuilds.ts'
 import type { NamedSpec } from './locateImages.ts'
 

@@ -1,6 +1,8 @@
 // Compares the files of a deploy with the stack's earlier revisions.
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { ENV_FILES_CHOICE, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { findDefaultFiles } from '../files/readStackFolder.ts'
 import { getSavedVariables } from '../revisions/inheritedVariables.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { findRecreatedSecrets } from '../revisions/recreatedSecrets.ts'
@@ -17,7 +19,10 @@ export function findHistoryProblems(
   return [
     ...findHistoryGaps(newest, source),
     ...(rollbackTarget === undefined
-      ? findOutdatedFiles(source, history, stacks)
+      ? [
+          ...findOutdatedFiles(source, history, stacks),
+          ...findDroppedInputs(source, history[0]?.document.source),
+        ]
       : [...findReplacedBuilds(rollbackTarget, history), ...findRecreatedSecrets(rollbackTarget, history)]),
   ]
 }
@@ -40,6 +45,25 @@ function findHistoryGaps(newest: StackRevision | undefined, source: StackSource)
       hint: `To keep the link, commit the change instead. To restore it later, roll back to revision ${newest.number}.`,
     })
   return findings
+}
+
+/** Warns if a project is deployed without a Compose file, a profile or the env files of its last deploy. */
+function findDroppedInputs(source: StackSource, last: StackSource | undefined): PlanFinding[] {
+  const [record, earlier] = [readProjectRecord(source), last && readProjectRecord(last)]
+  if (!last || !record || record.origin !== earlier?.origin) return []
+  const known = [...record.files, ...findDefaultFiles(earlier.files)]
+  const isIncluded = (name: string) =>
+    source.profiles.includes(name) || record.choices[`profiles.${name}`]?.way === 'in'
+  const hadEnvFile = last.readsDotEnv === false && earlier.choices[ENV_FILES_CHOICE]?.text !== '.env'
+  const dropped = [
+    ...earlier.files.filter((path) => !known.includes(path)),
+    ...last.profiles.flatMap((name) => (isIncluded(name) ? [] : `the profile ${name}`)),
+    ...(hadEnvFile && source.readsDotEnv !== false ? ['an env file instead of .env'] : []),
+  ]
+  if (dropped.length === 0) return []
+  const message = `Unlike this deploy, the last one used ${formatList(dropped)}.`
+  const hint = 'Check that the plan has no settings for development.'
+  return [{ severity: 'warning', code: 'plan.inputsDropped', message, hint, item: null, place: null }]
 }
 
 /** Warns if the files were just rolled back, or if they match an older revision and would undo newer changes. */

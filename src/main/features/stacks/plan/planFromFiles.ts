@@ -36,6 +36,15 @@ import { withRoutes } from '../../../core/compose/projectRoutes.ts'
 import { planRoutes } from '../domains/planRoutes.ts'
 import { nameBuilds } from '../build/nameBuilds.ts'
 
+const NO_SERVICES: PlanFinding = {
+  severity: 'error',
+  code: 'plan.noServices',
+  message: 'The project has no services to deploy.',
+  hint: 'If its services have profiles, include one, or set COMPOSE_PROFILES in .env.',
+  item: null,
+  place: null,
+}
+
 /**
  * Throws AppError `compose.invalid` if the files have errors, and lists them in `details.problems`. Docker errors are
  * passed on.
@@ -75,6 +84,7 @@ export async function planSource(
     isSameSecret: (id, data) =>
       versioned.matchingIds?.has(id) === true || matchesFingerprint(planning.fingerprints, id, data),
     findings: [
+      ...(isProject && file.services.length === 0 ? [NO_SERVICES] : []),
       ...versioned.findings,
       ...(pinned?.findings ?? []),
       ...routed.findings,

@@ -15,11 +15,10 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import {
   digestFiles,
   findCopyDigest,
-  folderCopyLabel,
   folderDigestLabel,
-  folderLabel,
   nameFromPath,
 } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import { folderCopyLabel, folderLabel } from '../../../../shared/compose/folderVolumes.ts'
 import type { FillVolumeOptions } from '../../storage/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'

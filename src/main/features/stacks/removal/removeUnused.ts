@@ -6,11 +6,8 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import {
-  findCopyDigest,
-  folderCopyLabel,
-  folderDigestLabel,
-} from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import { findCopyDigest, folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import { folderCopyLabel } from '../../../../shared/compose/folderVolumes.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'

@@ -13,6 +13,13 @@ const release = (
 ) =>
   revisionFixture(number, { digests: { web: { image, [`secrets.${secret}`]: 'same' } }, replaces }, outcome)
 
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion
+const emptyPlan = { items: [] } as never
+function rollback(number: number, image: string, target: number, outcome?: Outcome) {
+  const { revision, document } = release(number, image, outcome)
+  return { revision, document: { ...document, plan: emptyPlan, restores: `r${target}` } }
+}
+
 test.each([
   ['skips a failed deploy', [release(3, 'c'), release(2, 'b', 'failed')], 1],
   ['undoes a failed deploy', [release(3, 'b', 'rolledBack'), release(2, 'b')], 2],
@@ -28,6 +35,17 @@ test.each([
   ],
   ['does not guess whether a detached deploy ran', [release(3, 'c'), release(2, 'b', 'stopped')], undefined],
   ['skips a repeated deploy', [release(3, 'b'), release(2, 'b')], 1],
+  ['finishes an interrupted rollback', [rollback(3, 'a', 1, 'stopped'), release(2, 'b')], 1],
+  ['retries a failed rollback', [rollback(3, 'a', 1, 'failed'), release(2, 'b')], 1],
+  ['stays after a rollback', [rollback(4, 'a', 1), rollback(3, 'a', 1, 'stopped'), release(2, 'b')], 1],
+  [
+    'stays after the rollback of a failed deploy',
+    [rollback(4, 'b', 2), release(3, 'c', 'failed'), release(2, 'b')],
+    2,
+  ],
+  ['undoes the return to a newer release', [rollback(4, 'b', 2), rollback(3, 'a', 1), release(2, 'b')], 3],
+  ['goes back after a removed stack was restored', [rollback(3, 'b', 2), release(2, 'b')], 1],
+  ['undoes a release after a rollback', [release(4, 'c'), rollback(3, 'a', 1), release(2, 'b')], 3],
   ['skips a rotation', [release(3, 'b', 'converged', 'r2', 'key_v2'), release(2, 'b')], 1],
 ])('a rollback %s', (_, newer, expected) => {
   expect(findPreviousRelease([...newer, release(1, 'a')])?.revision.number).toBe(expected)

@@ -2,11 +2,29 @@
 import type { StoredRevision } from './revisionTable.ts'
 
 /**
- * Returns the last revision that ran before the newest release. Returns undefined if no earlier revision ran,
+ * Returns the last revision that ran before the newest release. After a rollback, it returns that rollback's target,
+ * so that repeating the command never deploys the release that it left. Returns undefined if no earlier revision ran,
  * or if the history does not show whether it ran.
  * @param history newest first
  */
 export function findPreviousRelease(history: readonly StoredRevision[]): StoredRevision | undefined {
+  const [newest] = history
+  // An edit copies the document of a rollback, but has no plan.
+  if (!newest?.document.plan || newest.document.restores === undefined) return findEarlierRelease(history)
+  const findTarget = ({ document }: StoredRevision) =>
+    history.find(({ revision }) => document.plan && revision.id === document.restores)
+  const firstNumberOf = (each?: StoredRevision): number =>
+    each?.document.plan && each.document.restores
+      ? firstNumberOf(findTarget(each))
+      : (each?.revision.number ?? 0)
+  const restored = firstNumberOf(newest)
+  const wentBack = (history.map(firstNumberOf).find((number) => number !== restored) ?? 0) > restored
+  return wentBack || newest.revision.outcome !== 'converged'
+    ? (findTarget(newest) ?? newest)
+    : findEarlierRelease(history)
+}
+
+function findEarlierRelease(history: readonly StoredRevision[]): StoredRevision | undefined {
   let [current] = history
   for (const [index, candidate] of history.entries()) {
     const next = history[index - 1]

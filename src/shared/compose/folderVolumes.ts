@@ -1,0 +1,36 @@
+// Finds the volumes that hold a project's mounted folders. Compose never deletes such a folder.
+import type { StackSource } from '../model/swarm/stack.ts'
+import { getPath, listOf, textOf } from '../util/json.ts'
+import { YamlFile } from '../yaml/yamlFile.ts'
+import { plainOf } from '../yaml/yamlNodes.ts'
+import { readProjectRecord } from './projectRecord.ts'
+
+/**
+ * The label on a volume that replaces a bind-mounted project folder. Its value is the folder to copy into the
+ * volume at deploy time.
+ */
+export const folderLabel = 'swarmdeck.folder'
+
+/** Marks a volume that is named after its files, and that no service writes to. Such a copy can be removed. */
+export const folderCopyLabel = 'swarmdeck.folder-copy'
+
+/**
+ * Returns a function that finds a volume's folder. A restored volume, or one that started empty, has no label.
+ * @param deployed the files of the stack's newest revision
+ */
+export function createFolderFinder(stack: string, deployed: StackSource | undefined) {
+  const file = deployed?.files.find(({ path }) => path === deployed.compose[0])
+  const root = file && plainOf(new YamlFile(file.path, file.text).root)
+  const folders = new Map<string, string>()
+  for (const [service, byTarget] of Object.entries((deployed && readProjectRecord(deployed))?.sources ?? {}))
+    for (const mount of listOf(getPath(root, 'services', service, 'volumes'))) {
+      const [key = '', target = ''] =
+        typeof mount === 'string'
+          ? mount.split(':')
+          : ['source', 'target'].map((each) => textOf(getPath(mount, each)))
+      const folder = byTarget[target.replace(/(.)\/+$/, '$1')]
+      if (folder) folders.set(textOf(getPath(root, 'volumes', key, 'name')) || `${stack}_${key}`, folder)
+    }
+  return (name: string, labels: Readonly<Record<string, string>>): string | undefined =>
+    folders.get(name) ?? (folderCopyLabel in labels ? undefined : labels[folderLabel])
+}
