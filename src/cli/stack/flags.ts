@@ -56,6 +56,7 @@ const upFlags: readonly Flag[] = [
   { name: 'build-on', value: 'NODE', help: 'node that builds the images, or auto' },
   { name: 'build', help: 'no effect: changed images are always built' },
   { name: 'rebuild', help: 'build all images again, with fresh base images' },
+  { name: 'pull', value: 'WHEN', help: 'always also updates databases and brokers; missing or never' },
   { name: 'progress', value: 'MODE', help: 'auto (default), plain for all output, or quiet' },
   { name: 'adopt', help: 'take over a stack that was not deployed from a folder' },
   ...planFlags,

@@ -12,6 +12,7 @@ import { flagsByVerb, isComposeOnly } from './flags.ts'
 
 const MAX_TIMEOUT_MS = 24 * 60 * 60_000
 const progressMode = z.enum(['auto', 'tty', 'plain', 'quiet'], 'Use auto, tty, plain or quiet.')
+const pullPolicy = z.enum(['always', 'missing', 'never'], 'Use always, missing or never.').optional()
 const replicaIndex = z.coerce.number('Enter a number.').int().min(1, 'The first replica is 1.')
 const toNumber = (text: string) => (/^\d+$/.test(text) ? Number(text) : text)
 const TRUE_PATTERN = /^(1|t|true)$/i
@@ -140,6 +141,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
   const progress = parse('--progress', progressMode, lastValue('progress') ?? 'auto')
+  const pull = parse('--pull', pullPolicy, lastValue('pull'))
+  const resolveMode = lastValue('resolve-image') ?? (pull === 'missing' ? 'changed' : pull)
   return {
     verb,
     args,
@@ -185,7 +188,9 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     cluster: lastValue('cluster'),
     dataDir: lastValue('data'),
     keyFile: lastValue('key-file'),
-    resolveImage: parse('--resolve-image', resolveImage, lastValue('resolve-image') ?? 'always'),
+    resolveImage: parse('--resolve-image', resolveImage, resolveMode ?? 'always'),
+    /** True if a project's databases and brokers follow their tags too. */
+    pull: resolveMode === 'always',
     timeoutMs,
     prune: isOn('prune'),
     withRegistryAuth: isOn('with-registry-auth'),

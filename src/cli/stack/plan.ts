@@ -13,7 +13,7 @@ export const canConfirm = ({ options, terminal }: Session): boolean =>
 
 export async function planFiles(session: Session, source: StackSource, rebuild = false): Promise<StackPlan> {
   const { client, connectionId, options } = session
-  const { stack, prune, resolveImage, renewCredentials, domains, email } = options
+  const { stack, prune, resolveImage, pull, renewCredentials, domains, email } = options
   await assertRegistryCredentials(session, source)
   return client.stacks.plan(
     {
@@ -22,6 +22,7 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
       source,
       prune,
       resolveImage,
+      pull,
       renewCredentials,
       rebuild,
       domains,

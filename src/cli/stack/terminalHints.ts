@@ -24,6 +24,7 @@ const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ],
   ['“Build node”', 'To choose another node, pass --build-on NODE or --build-on auto.'],
   ['Free up space on the Images page', 'To free up space, run docker builder prune --all on that node.'],
+  ['“Update databases and brokers”', 'To update it, pass --pull always.'],
   ['“Keep running images”', 'To keep the running images, pass --resolve-image changed.'],
   [
     '“Convert to a stack…”',

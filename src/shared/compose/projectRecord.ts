@@ -100,6 +100,8 @@ const projectRecord = z.object({
   sources: z.record(z.string(), z.record(z.string(), z.string())).default({}),
   /** The services whose Dockerfile has a `HEALTHCHECK`. */
   imageChecks: z.array(z.string()).default([]),
+  /** The services with `pull_policy: always`. */
+  alwaysPulled: z.array(z.string()).default([]),
   /** By service, the TCP ports from `ports`, `expose` and the Dockerfile. */
   listensOn: z.record(z.string(), z.array(position)).default({}),
   /** By service. Only a plan writes them. */

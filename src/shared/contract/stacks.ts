@@ -131,6 +131,8 @@ export const stacksContract = {
       resolveImage: resolveImage.default('always'),
       /** Resolves only changed images. Unlike `resolveImage`, later automatic deploys do not inherit this. */
       keepImages: z.boolean().optional(),
+      /** If true, a project's databases and brokers follow their tags too. Automatic deploys do not inherit this. */
+      pull: z.boolean().optional(),
       /**
        * If true, a config or secret with changed content gets a new versioned name. Otherwise the plan
        * reports a conflict.

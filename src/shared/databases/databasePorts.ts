@@ -11,6 +11,8 @@ type ImageAndLabels = Pick<Service, 'image' | 'labels'>
  */
 const OTHER_IMAGES =
   /(?:^|\/)(?:memcached|keydb|dragonfly|elasticsearch|opensearch|cassandra|scylla|clickhouse(?:-server)?|couchdb|influxdb|neo4j|arangodb|cockroach|etcd|mssql\/server)(?:[:@][^/]*)?$/
+export const BROKER_IMAGES =
+  /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 /** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */
 const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 

@@ -27,6 +27,15 @@ export interface ProposedService {
   readonly reusesImage?: boolean
   /** True if the lookup failed, and a plan that resolves only changed images would keep the running digest. */
   readonly canKeepImage?: boolean
+  /** The new mounts of a project's folders whose files the deploy cannot put on these nodes. */
+  readonly unfilledVolumes?:
+    | ReadonlyArray<{
+        readonly folder: string
+        readonly hostnames: readonly string[]
+        /** `noFiles` means that the deploy lacks the files, as in a rollback. */
+        readonly cause: 'unreachable' | 'noFiles'
+      }>
+    | undefined
   /** Volumes and host folders that the action replaces on purpose. */
   readonly replacedVolumes?: readonly string[]
   /**

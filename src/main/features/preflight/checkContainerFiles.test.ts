@@ -1,13 +1,16 @@
 import { posix } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
-import { expect, it, onTestFinished } from 'vitest'
+import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
 import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
 import { stub } from '../../../testing/stub.ts'
 import type { ProjectService } from '../../core/actions/proposal.ts'
 import type { Host } from '../../core/hosts/host.ts'
+
+beforeAll(startFastClock)
 
 const CREATED_MS = 1_000_000
 const specOf = (Mounts: object[] = [], { Labels = {}, Configs = [] as object[], Replicas = 1 } = {}) => ({
@@ -23,13 +26,16 @@ const unknown = { leftOut: ['/'] }
 
 interface Scenario extends Partial<ProjectService> {
   readonly isUnreachable?: boolean
-  readonly hangs?: boolean
+  readonly delayMs?: number
   /** The path of a volume that the image declares. */
   readonly anonymous?: string
 }
 
 /** @param files paths as in `docker diff`, with `A`, `C` or `D`. `empty` has no content, and `old` no new content. */
-async function check(files: readonly string[], { isUnreachable, hangs, anonymous, ...changes }: Scenario) {
+async function check(
+  files: readonly string[],
+  { isUnreachable, delayMs = 0, anonymous, ...changes }: Scenario,
+) {
   const entries = files.map((line) => line.split(' '))
   const diff = entries.flatMap(([kind = '', path = '']) => [
     { Path: posix.dirname(path), Kind: 0 },
@@ -55,8 +61,10 @@ async function check(files: readonly string[], { isUnreachable, hangs, anonymous
   }
   const fake = await fakeEngine(async ({ path, query }) => {
     if (path === '/tasks') return { body: [task] }
-    if (path === '/containers/c1/changes')
-      return hangs ? new Promise(() => {}) : { body: diff.length === 0 ? null : diff }
+    if (path === '/containers/c1/changes') {
+      await new Promise((resolve) => setTimeout(resolve, delayMs))
+      return { body: diff.length === 0 ? null : diff }
+    }
     if (path === '/containers/json')
       return {
         body: [{ Id: 'c1', Mounts: anonymous ? [{ Name: 'a'.repeat(64), Destination: anonymous }] : [] }],
@@ -176,12 +184,20 @@ it.each<[string, Scenario]>([
 })
 
 it.each<[string, Scenario]>([
-  ['warns', { isUnreachable: true }],
-  ['warns', { hangs: true }],
-  ['refuses', { isUnreachable: true, hadFilesAtRisk: true }],
-])('%s if it cannot check: %o', { timeout: 10_000 }, async (result, scenario) => {
-  expect((await check([], { ...getsVolume, ...scenario })).results).toEqual([
-    `${result} plan.containerUnchecked`,
+  ['warns', { ...code, isUnreachable: true }],
+  ['warns', { ...code, delayMs: 90_000 }],
+  ['warns', { after: specOf([{ ...volume, ReadOnly: true }]), isUnreachable: true }],
+  ['refuses', { ...code, isUnreachable: true, hadFilesAtRisk: true }],
+  ['refuses', { ...getsVolume, isUnreachable: true }],
+  ['refuses', { ...getsVolume, delayMs: 90_000 }],
+])('%s if it cannot check: %o', { timeout: 20_000 }, async (result, scenario) => {
+  expect((await check([], scenario)).results).toEqual([`${result} plan.containerUnchecked`])
+})
+
+it('waits for the changes of a large image', async () => {
+  expect((await check([], { ...getsVolume, delayMs: 20_000 })).results).toEqual([])
+  expect((await check(['A /app/a.db'], { ...code, delayMs: 20_000 })).results).toEqual([
+    'refuses plan.containerFiles',
   ])
 })
 

@@ -16,7 +16,10 @@ import { findAnonymousData } from './findAnonymousData.ts'
 import { findWrittenFile, listChangedPaths } from './findContainerFiles.ts'
 
 export const CONTAINER_FILES_CODE = 'plan.containerFiles'
-const TIMEOUT_MS = 5000
+/** With the containerd store, Docker compares the whole image with the container. */
+const TIMEOUT_MS = 60_000
+/** Applies to the connection if an unreachable node is only a warning. */
+const SHORT_TIMEOUT_MS = 5000
 /** Files that programs recreate. Matches a path relative to the mount. */
 const GENERATED =
   /\/(?:__pycache__|node_modules|(?:[^/]*[._-])?caches?)\/|\.(?:pyc|pid)$|-shm$|\/celerybeat-schedule[^/]*$/i
@@ -78,9 +81,11 @@ async function checkTask(
   const { name, after } = service
   const node = nodeNames([task.nodeId], facts.nodes)
   const signal = withTimeout(facts.signal, TIMEOUT_MS)
+  const mustCheck = service.hadFilesAtRisk === true || targets.some((each) => findWritableMount(after, each))
+  const connecting = mustCheck ? signal : withTimeout(signal, SHORT_TIMEOUT_MS)
   const problems: Problem[] = []
   try {
-    const engine = await (await facts.nodeHost(task.nodeId, signal)).engine(signal)
+    const engine = await (await facts.nodeHost(task.nodeId, connecting)).engine(connecting)
     const ignored = listIgnoredPaths(service)
     const changes = (await listChangedPaths(engine, task.containerId, signal)).filter(
       ({ path }) => !ignored.some((each) => isWithin(withoutLogSuffix(path), each)),
@@ -115,9 +120,9 @@ async function checkTask(
       'plan.containerUnchecked',
       name,
       `Swarmdeck could not check whether ${name} on ${node} has written files below ${formatList(targets)}. This deploy would delete such files.`,
-      `To list them, run docker diff ${task.containerId.slice(0, 12)} on ${node}. To copy them, use docker cp.`,
+      `To list them, run docker diff ${task.containerId.slice(0, 12)} on ${node}. To copy them, use docker cp. To let Swarmdeck check, add the node to ~/.ssh/known_hosts.`,
     )
-    return [...problems, service.hadFilesAtRisk === true ? asDataLoss(problem) : problem]
+    return [...problems, mustCheck ? asDataLoss(problem) : problem]
   }
 }
 

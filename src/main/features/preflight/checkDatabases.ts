@@ -6,6 +6,7 @@ import type { DatabaseStorage } from '../../../shared/model/data/databaseStorage
 import { localData } from '../../../shared/model/swarm/service.ts'
 import { readMounts } from '../../../shared/services/serviceSettings.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { isSpecChange, type ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf, rawSpec } from '../../core/state/read/rawService.ts'
@@ -159,9 +160,15 @@ export const checkDatabaseVersion = forEachService(async (service, facts) => {
       harm: { kind: 'dataLoss', risk, error },
     }
   }
+  // A project's deploy has pulled a newer image for the same tag. A rollback reuses an earlier image.
+  const isPulled =
+    facts.projectServices.some(({ id }) => id === service.id) &&
+    service.reusesImage !== true &&
+    withoutDigest(imageOf(before)) === withoutDigest(imageOf(after)) &&
+    readMounts(service.before).some(({ type, readOnly }) => type !== 'tmpfs' && !readOnly)
   const error =
     (facts.managesData ? null : checkManagedVersion(before, after, service.isRollback === true)) ??
-    (facts.isUnattended ? checkMajorVersion(before, imageOf(after), after) : null)
+    (facts.isUnattended || isPulled ? checkMajorVersion(before, imageOf(after), after) : null)
   if (error !== null) return refuse(error)
   const floating = facts.isUnattended ? checkFloatingDatabase(after) : null
   if (floating === null) return null

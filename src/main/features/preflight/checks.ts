@@ -5,6 +5,7 @@ import { checkAddresses } from './checkAddresses.ts'
 import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
 import { checkContainerFiles } from './checkContainerFiles.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
+import { checkDatabasePassword } from './checkDatabasePassword.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkFirewall } from './checkFirewall.ts'
 import { checkImage, checkStaleDigest } from './checkImage.ts'
@@ -23,6 +24,7 @@ import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
 import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
+import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
 import { checkWindowsPaths } from './checkWindowsPaths.ts'
 
 export const CHECKS: readonly Check[] = [
@@ -31,8 +33,10 @@ export const CHECKS: readonly Check[] = [
   checkDatabaseFolder,
   checkOtherServers,
   checkDatabaseMount,
+  checkDatabasePassword,
   checkAnonymousVolumes,
   checkContainerFiles,
+  checkUnfilledVolumes,
   checkDataLocation,
   checkUnmountedData,
   checkRolledBackPin,

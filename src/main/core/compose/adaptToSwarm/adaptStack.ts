@@ -3,14 +3,20 @@
 import { isMap, YAMLMap } from 'yaml'
 import { TRANSLATOR_VERSION } from '../../../../shared/compose/projectRecord.ts'
 import type { Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { keyOf, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { keyOf, mapIn, textIn } from '../../../../shared/yaml/yamlNodes.ts'
 import { variablesOf } from '../load/loadFiles.ts'
 import { formatProject } from '../resolve/formatProject.ts'
 import { ProjectFiles } from '../resolve/projectReader.ts'
 import { findProjectName, resolveProject } from '../resolve/resolveProject.ts'
 import { readDeployedProject } from './deployedProject.ts'
 import { serviceKeySupport, topLevelKeySupport } from './keySupport.ts'
-import { createRuleContext, type AdaptContext, type AdaptOptions, type RuleContext } from './ruleContext.ts'
+import {
+  createRuleContext,
+  expandVariables,
+  type AdaptContext,
+  type AdaptOptions,
+  type RuleContext,
+} from './ruleContext.ts'
 import { keepConversion } from './service/adoptedConversion.ts'
 import { keepAnonymousData } from './service/anonymousData.ts'
 import { recordBuild } from './service/build.ts'
@@ -102,10 +108,13 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
   const top = createRuleContext(stack, { path: '', service: null, node: stack.root })
   dropNestedExtensions(stack.root)
   unquoteValues(stack.root)
+  const alwaysPulled = (mapIn(stack.root, 'services')?.items ?? []).flatMap(({ key, value }) =>
+    isMap(value) && expandVariables(top, textIn(value, 'pull_policy') ?? '') === 'always' ? keyOf(key) : [],
+  )
   translateServices(top)
   translateTopLevel(top)
   addPortRelay(stack)
-  recordProject(top, variables)
+  recordProject(top, variables, alwaysPulled)
 
   const { adaptations, problems, unread } = stack
   const projectName = findProjectName(projectFiles, source.compose, own.lookup)
@@ -180,7 +189,7 @@ function translateTopLevel(top: RuleContext): void {
   }
 }
 
-function recordProject(top: RuleContext, variables: Record<string, string>): void {
+function recordProject(top: RuleContext, variables: Record<string, string>, alwaysPulled: string[]): void {
   const { origin, isLocal, conversion, source, compose, choices, problems, notes, root, deployed } = top.stack
   const builds = conversion ? [] : [...top.stack.builds]
   if (builds.length > 0) proposeBuildSettings(top)
@@ -204,6 +213,7 @@ function recordProject(top: RuleContext, variables: Record<string, string>): voi
     ],
     ...top.stack.mountRecord,
     listensOn: top.stack.listensOn,
+    alwaysPulled,
     routes: {},
     imageChecks: [...top.stack.services].flatMap(([key, each]) =>
       !conversion && readStages(each)?.hasHealthCheck ? key : [],

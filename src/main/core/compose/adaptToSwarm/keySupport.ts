@@ -153,7 +153,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   provider: refused('Swarm does not support providers.', 'Run the dependency as a regular service.'),
   pull_policy: dropped(
     'Swarm has no pull policy. Each node pulls the image version that was resolved at deploy time.',
-    'When you deploy, you can choose whether to resolve image tags to their latest digests.',
+    'Each deploy checks the tags. A database or broker gets a newer image only with “always”.',
   ),
   pull_refresh_after: dropped(
     'Swarm does not refresh images. Each node pulls the image version that was resolved at deploy time.',

@@ -8,6 +8,7 @@ import {
   type DataLayout,
 } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import { portVariables } from '../../../core/containers/databaseLogin.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
@@ -86,15 +87,7 @@ export function clientVariables(
   env: readonly string[],
 ): string[] {
   const args = serverArgs(command, env)
-  const shortName = { postgres: ['-p'], mysql: ['-P'], mongodb: [], redis: [] }[kind]
-  const port = optionValue(args, '--port', ...shortName)?.replace(
-    /^\$\{?(\w+)\}?$/,
-    (_, name: string) => variableValue(env, name) ?? '',
-  )
-  return [
-    ...(/^\d+$/.test(port ?? '') ? [`${kind === 'postgres' ? 'PGPORT' : 'SWARMDECK_PORT'}=${port}`] : []),
-    ...(kind === 'redis' ? redisPassword(command, args) : []),
-  ]
+  return [...portVariables(kind, args, env), ...(kind === 'redis' ? redisPassword(command, args) : [])]
 }
 
 /** Reads the Redis password from the container's command, because Redis hides its arguments from the process list. */

@@ -3,6 +3,7 @@
 // need to know the credentials.
 import { randomBytes } from 'node:crypto'
 import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
+import { buildScript } from '../../../core/containers/databaseLogin.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
@@ -48,23 +49,6 @@ export interface DatabaseTools {
 }
 
 export const TAIL_BYTES = 1000
-
-/**
- * Defines the shell function `first`. `first A B` prints the variable A, or the contents of the file that
- * A_FILE names. If neither is set, it tries B.
- */
-const FIRST_VALUE_FUNCTION = [
-  'first() {',
-  '  for name in "$@"; do',
-  '    eval "value=\\${$name:-} file=\\${${name}_FILE:-}"',
-  '    [ -n "$value" ] || [ -z "$file" ] || value=$(cat "$file")',
-  '    if [ -n "$value" ]; then printf %s "$value"; return; fi',
-  '  done',
-  '  return 1',
-  '}',
-].join('\n')
-
-export const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all].join('\n')
 
 const LOCK_TIMEOUT_MS = MINUTE_MS
 /** The highest `max_allowed_packet` that MariaDB and MySQL accept. */

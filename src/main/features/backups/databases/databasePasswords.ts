@@ -1,9 +1,9 @@
 // Sets new passwords in a restored database, and checks that the running server accepts them.
 import { AppError } from '../../../../shared/errors.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
+import { listRejectedUsers, LOGIN_SCRIPTS } from '../../../core/containers/databaseLogin.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
-import { buildScript } from './databaseDumpScripts.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseCredentials {
@@ -57,17 +57,6 @@ export async function setMongoPassword(
     })
 }
 
-const LOGIN_SCRIPTS: Readonly<Record<DatabaseKind, string>> = {
-  // Connect through the hostname, because PostgreSQL skips the password check on 127.0.0.1.
-  postgres: `PGPASSWORD=$(cat "$LOGIN_FILE") psql -wh "$(hostname)" -U "$LOGIN_USER" -d template1 -c 'SELECT 1'`,
-  mysql: `MYSQL_PWD=$(cat "$LOGIN_FILE") "$(command -v mariadb || command -v mysql)" -u"$LOGIN_USER" -e 'DO 1'`,
-  mongodb:
-    `printf "password: '%s'\\n" "$(sed "s/'/''/g" "$LOGIN_FILE")" | mongodump --config /dev/stdin --username "$LOGIN_USER" ` +
-    '--port "${SWARMDECK_PORT:-27017}" --authenticationDatabase admin --db admin --collection none --archive=/dev/null',
-  // Redis needs no check. A Redis dump contains no password, so a restore cannot change the password.
-  redis: 'true',
-}
-
 /** Tests a login to the database. `file` is the path of the password file inside the container. */
 export async function acceptsPassword(
   engine: Engine,
@@ -81,26 +70,6 @@ export async function acceptsPassword(
   return (await execInContainer(engine, server.container, command, { signal, env })).code === 0
 }
 
-/** `check USER VARIABLE…` tries the password in the variables. The first command fails until the server is ready. */
-const LOGIN_CHECKS: Readonly<Record<DatabaseKind, readonly string[]>> = {
-  postgres: [
-    // Without -U, pg_isready fails if the container's user has no name.
-    'user=$(first POSTGRES_USER || echo postgres); pg_isready -q -U "$user" -d template1 || exit',
-    'check "$user" POSTGRES_PASSWORD',
-  ],
-  mysql: [
-    '"$(command -v mariadb-admin || command -v mysqladmin)" ping >/dev/null || exit',
-    '[ -n "$MARIADB_RANDOM_ROOT_PASSWORD$MYSQL_RANDOM_ROOT_PASSWORD" ] || check root MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD',
-    'check "$(first MARIADB_USER MYSQL_USER)" MARIADB_PASSWORD MYSQL_PASSWORD',
-  ],
-  mongodb: [
-    // Checks that the port is open, because the MongoDB tools wait 30 seconds for a server.
-    `grep -qs ":$(printf %04X "\${SWARMDECK_PORT:-27017}") 0*:0000 0A" /proc/net/tcp /proc/net/tcp6 || exit`,
-    'check "$(first MONGO_INITDB_ROOT_USERNAME)" MONGO_INITDB_ROOT_PASSWORD',
-  ],
-  redis: [],
-}
-
 /** Lists the users whose password in the container's variables is rejected. Returns null if the server is not ready. */
 export async function findRejectedUsers(
   engine: Engine,
@@ -108,19 +77,5 @@ export async function findRejectedUsers(
   signal: AbortSignal,
 ): Promise<string[] | null> {
   const { clientEnv: env } = await inspectServer(engine, server, signal)
-  const script = buildScript(
-    'check() {',
-    '  LOGIN_USER=$1 LOGIN_FILE=-; shift',
-    '  [ -n "$LOGIN_USER" ] && password=$(first "$@") || return 0',
-    `  if printf %s "$password" | { ${LOGIN_SCRIPTS[server.kind]}; } 2>&1 | grep -qiE 'authentication ?failed|ERROR (1045|1698)'; then`,
-    '    echo "rejected $LOGIN_USER"',
-    '  fi',
-    '}',
-    ...LOGIN_CHECKS[server.kind],
-  )
-  const { code, stdout } = await execInContainer(engine, server.container, ['sh', '-c', script], {
-    signal,
-    env,
-  })
-  return code === 0 ? (stdout.toString().match(/(?<=^rejected ).+/gm) ?? []) : null
+  return listRejectedUsers(engine, server, env, signal)
 }

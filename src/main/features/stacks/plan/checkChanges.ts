@@ -133,6 +133,7 @@ function listFindings(
     ...checks.findUncheckedBuilds(services, localBuilds),
     ...checks.findKeptCredentials(services),
     ...findings.keptImages,
+    ...observed.findings.held,
     ...observed.findings.passwords,
     ...checks.findCronjobLabels(services, state).map(markUnrelated),
     ...findings.volumes

@@ -82,14 +82,14 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     networks,
     objects: [...secrets.desired, ...configs.desired],
     fills: volumeFiles.fills,
-    services,
+    services: services.map((each) => ({ ...each, unfilledVolumes: volumeFiles.unfilled.get(each.name) })),
     localBuilds,
     removed,
     keptOrphans: keptOrphans.map(({ name }) => name),
     findings: {
       objects: [...networks.findings, ...secrets.findings, ...configs.findings],
       migrations: migrations.findings,
-      keptImages: findKeptImages(migrations.services),
+      keptImages: findKeptImages(migrations.services.filter(({ name }) => !observed.heldServices.has(name))),
       volumes: volumes.findings,
       volumeFiles: volumeFiles.findings,
       movedTags: rollbackTarget

@@ -4,6 +4,7 @@ import type { Host } from '../../../core/hosts/host.ts'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { inspectNodes, type NodeQuery } from './inspectNodes.ts'
+import { stub } from '../../../../testing/stub.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -79,4 +80,22 @@ it('uses a short timeout if only ports are checked, and sends no requests for an
   expect(took).toBeLessThan(3000)
   await fake.close()
   expect((await inspect([], [])).asked).toEqual([])
+})
+
+it.each([
+  [[], []],
+  [['slow'], ['slow']],
+])('waits longer for a slow node only if it is required: %j', async (requiredNodeIds, expected) => {
+  fake = await fakeEngine(({ path }) => ({ body: path === '/volumes' ? { Volumes: [] } : [] }))
+  const { volumes } = await inspectNodes(
+    { ...emptyClusterState({ state: 'idle' }), nodes: new Map([['slow', sampleNode({ id: 'slow' })]]) },
+    'shop',
+    { volumes: new Set(['shop_site']), ports: new Set(), requiredNodeIds },
+    async () => {
+      await new Promise((resolve) => setTimeout(resolve, 10_000))
+      return stub<Host>({ engine: async () => fake.engine })
+    },
+    new AbortController().signal,
+  )
+  expect([...volumes.keys()]).toEqual(expected)
 })

@@ -29,6 +29,7 @@ const TIMEOUT_MS = 4000
 const PORTS_ONLY_TIMEOUT_MS = 1000
 /** Longer than the time after which `inspectHostPaths` skips a path that hangs. */
 const PATHS_TIMEOUT_MS = 8000
+const RETRY_TIMEOUT_MS = 60_000
 const CONCURRENCY = 8
 
 /** A running container that has published a port on its node. */
@@ -80,10 +81,26 @@ export interface NodeQuery {
   readonly replacedProject?: ProjectOnNode | undefined
   /** The nodes to inspect. Defaults to all nodes. */
   readonly nodeIds?: readonly string[] | undefined
+  /** These nodes get a second, longer try, because the deploy may be refused without their volumes. */
+  readonly requiredNodeIds?: readonly string[]
 }
 
 /** Never throws. Nodes that are not ready, return an error or time out are left out of the result. */
 export async function inspectNodes(
+  state: ClusterState,
+  stack: string,
+  query: NodeQuery,
+  nodeHost: ActionTools['nodeHost'],
+  signal: AbortSignal,
+): Promise<NodeInspection> {
+  const first = await inspectOnce(state, stack, query, nodeHost, signal)
+  const missing = query.requiredNodeIds?.filter((id) => !first.volumes.has(id)) ?? []
+  if (missing.length === 0) return first
+  const nodeIds = [...first.volumes.keys(), ...missing]
+  return inspectOnce(state, stack, { ...query, nodeIds }, nodeHost, signal, RETRY_TIMEOUT_MS)
+}
+
+async function inspectOnce(
   state: ClusterState,
   stack: string,
   {
@@ -97,6 +114,7 @@ export async function inspectNodes(
   }: NodeQuery,
   nodeHost: ActionTools['nodeHost'],
   signal: AbortSignal,
+  timeoutMs?: number,
 ): Promise<NodeInspection> {
   const volumes = new Map<string, readonly FoundVolume[]>()
   const holders = new Map<string, readonly PortBinding[]>()
@@ -107,7 +125,7 @@ export async function inspectNodes(
   if (names.size + ports.size + networks.length === 0 && !paths?.length) return { volumes, holders }
   const deadline = withTimeout(
     signal,
-    paths?.length ? PATHS_TIMEOUT_MS : names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS,
+    timeoutMs ?? (paths?.length ? PATHS_TIMEOUT_MS : names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS),
   )
   const nodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),

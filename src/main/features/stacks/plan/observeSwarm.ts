@@ -16,8 +16,10 @@ import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 import { checkSharePasswords } from './findMountProblems.ts'
 import { listNetworkNames } from './findNetworkConflicts.ts'
+import { findHeldUpdates, listHeldImages } from './heldImages.ts'
 import { lookUpImages } from './lookUpImages.ts'
 import { toDockerService } from './planServices.ts'
+import { listNodesToFill } from './planVolumeFiles.ts'
 import { listUnpinnedPaths } from './planVolumes.ts'
 import type { LiveSwarm } from './readLiveSwarm.ts'
 
@@ -29,8 +31,11 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
   const resolveImage = options.keepImages === true ? 'changed' : options.resolveImage
   const requestsFromFile = stackRequests(options.file, stack, engine.apiVersion)
   const live = await withStartingTasks(deps, stack)
-  const pinnedImages =
-    rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
+  const held = listHeldImages(requestsFromFile, deps, options)
+  const pinnedImages = rollbackTarget
+    ? findRevisionImages(rollbackTarget, live, deps.uses())
+    : new Map(held.flatMap(({ name, image, isRemoved }) => (isRemoved ? [[name, image]] : [])))
+  const heldServices = new Set(held.map(({ name }) => name))
   const scaled = withCurrentReplicas(
     withImages(requestsFromFile, pinnedImages),
     live.services,
@@ -44,7 +49,11 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     requests.services.flatMap(({ name, spec }) => (parseBuiltImage(imageOf(spec)) === null ? [] : name)),
   )
   const resolveModeFor = (name: string) =>
-    pinnedImages.has(name) || builtServices.has(name) ? 'always' : resolveImage
+    pinnedImages.has(name) || builtServices.has(name)
+      ? 'always'
+      : heldServices.has(name)
+        ? 'changed'
+        : resolveImage
   const liveByName = new Map(live.services.map((each) => [each.name, each]))
   const stackServices = live.services.filter((each) => each.stack === stack)
   const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
@@ -53,6 +62,8 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
       shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
     )
     .map(({ spec }) => imageOf(spec))
+    // The lookup shows whether a held image is outdated, and whether new registry credentials work.
+    .concat(resolveImage === 'always' ? held.map(({ tag }) => tag) : [])
   const volumeNames = findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)
   // A routine deploy must not contact every node only for networks that its services already use.
   const checksNetworks =
@@ -66,6 +77,7 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
       networks: checksNetworks ? listNetworkNames(requests) : [],
       ports: new Set(ports.map(({ port }) => port)),
       paths: listUnpinnedPaths(requests.services, nodes),
+      requiredNodeIds: listNodesToFill(requests.services, stackServices, nodes),
     }),
   ])
   const imagesToRenew = new Set<string>()
@@ -85,9 +97,14 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     built,
     resolveImage,
     resolveModeFor,
+    heldServices,
     imageLookups,
     imagesToRenew,
-    findings: { passwords: passwords.findings, scaled: scaled.findings },
+    findings: {
+      passwords: passwords.findings,
+      scaled: scaled.findings,
+      held: findHeldUpdates(held, imageLookups),
+    },
   }
 }
 

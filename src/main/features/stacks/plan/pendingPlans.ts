@@ -19,7 +19,10 @@ import type { Replacement } from './replacement.ts'
 import type { ProxySetup } from '../domains/proxySetupStep.ts'
 import type { ImageWork } from '../build/planBuiltImages.ts'
 
-export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'canKeepImage'> {
+export interface DesiredService extends Pick<
+  ProposedService,
+  'reusesImage' | 'canKeepImage' | 'unfilledVolumes'
+> {
   /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
   readonly defersCredentials?: boolean
   readonly key: string

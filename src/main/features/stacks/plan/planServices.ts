@@ -5,6 +5,7 @@ import { formatDuration } from '../../../../shared/text/units.ts'
 import { withObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf, shouldResolveImage, serviceRequest } from '../../../core/compose/convert/updateSpec.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { parseImage } from '../../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import {
   canonicalizeSpec,
@@ -102,7 +103,10 @@ export function planServices({
       nodes: findEligibleNodes(name, spec, nodes).length,
     }
     const mustRenew = imagesToRenew.has(image)
-    const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, imageLookup, hasCredentials)
+    const isSameRegistry = parseImage(imageOf(spec)).registry === parseImage(image).registry
+    const loginLookup =
+      imageLookup ?? (reusesImage && isSameRegistry ? (imageLookups.get(image) ?? null) : null)
+    const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, loginLookup, hasCredentials)
     const current = state.services.get(existing?.id ?? '')
     // Docker keeps an update paused even if it has replaced every task.
     const isPauseOver =
@@ -138,7 +142,7 @@ export function planServices({
       image,
       // Check the image in `spec`, not the one in the stack file. Without a registry lookup, `spec` may keep
       // an image that a user set manually.
-      keepsLogin: defersCredentials || (!mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup)),
+      keepsLogin: defersCredentials || (!mustRenew && keepsCredentials(existing, imageOf(spec), loginLookup)),
       defersCredentials: defersCredentials && renewsCredentials,
       lookup: imageLookup,
       reusesImage,
@@ -180,7 +184,7 @@ export function proposeDeploy(
   return {
     removedIds: removed.map(({ id }) => id),
     services: desired.map(
-      ({ name, spec, live, lookup = null, reusesImage = false, canKeepImage = false }) => ({
+      ({ name, spec, live, lookup = null, reusesImage = false, canKeepImage = false, unfilledVolumes }) => ({
         id: live?.id ?? null,
         name,
         before: live?.spec ?? null,
@@ -189,6 +193,7 @@ export function proposeDeploy(
         lookup,
         reusesImage,
         canKeepImage,
+        unfilledVolumes,
       }),
     ),
   }

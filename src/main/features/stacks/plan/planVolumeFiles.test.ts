@@ -1,11 +1,13 @@
 import { describe, expect, test } from 'vitest'
+import { checkProposal } from '../../../../testing/actions/preflightFixture.ts'
 import { sampleNode } from '../../../../testing/shared/samples.ts'
 import type { MountListing, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import { digestFiles } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import { planVolumeFiles } from './planVolumeFiles.ts'
+import { proposeDeploy } from './planServices.ts'
+import { listNodesToFill, planVolumeFiles } from './planVolumeFiles.ts'
 
 const nodes = ['node1', 'node2'].map((hostname) => sampleNode({ id: `id-${hostname}`, hostname }))
 const seen = new Map(nodes.map(({ id }) => [id, []]))
@@ -89,8 +91,26 @@ test('warns if a volume will start without its files', () => {
   expect(messages([], seen)).toEqual([
     'The volume shop_site will start empty: the stack’s files do not include the folder site.',
   ])
-  expect(messages(files, new Map())).toEqual([
-    'The volume shop_site will start empty: node2 cannot be reached.',
+})
+
+test('an unreachable node stops only a first fill that has files', () => {
+  const plan = (verb: PlanItem['verb'], folder: typeof files) => {
+    const { unfilled, findings } = planVolumeFiles([item(verb)], [web], project(folder), nodes, new Map())
+    return [
+      unfilled.get('shop_web')?.[0]?.hostnames,
+      findings.map(({ severity, code }) => `${severity} ${code}`),
+    ]
+  }
+  expect(plan('create', files)).toEqual([['node2'], []])
+  expect(plan('create', [])).toEqual([undefined, ['note plan.volumeEmpty']])
+  expect(plan('leave', files)).toEqual([undefined, ['warning plan.volumeUnchecked']])
+  expect(plan('leave', [])).toEqual([undefined, []])
+})
+
+test('only the nodes of a new folder mount get a second try', () => {
+  expect([listNodesToFill([web], [], nodes), listNodesToFill([web], [web], nodes)]).toEqual([
+    ['id-node2'],
+    [],
   ])
 })
 
@@ -182,18 +202,21 @@ describe('a read-only copy of a folder', () => {
     ['id-node1', [filled]],
     ['id-node2', []],
   ])
-  function plan(services: DesiredService[], folder: typeof files, volumes: VolumesByNode) {
-    const { fills, findings } = planVolumeFiles(
+  function plan(services: DesiredService[], folder: typeof files, volumes: VolumesByNode, all = nodes) {
+    const { fills, findings, unfilled } = planVolumeFiles(
       [{ ...item('leave'), name }],
       services,
       project(folder),
-      nodes,
+      all,
       volumes,
     )
     return {
       fills,
       nodes: fills.map(({ node }) => node.hostname),
-      findings: findings.map(({ severity, code }) => `${severity} ${code}`),
+      findings: [
+        ...findings.map(({ severity, code }) => `${severity} ${code}`),
+        ...[...unfilled.values()].flat().map(({ cause, hostnames }) => `${cause} ${hostnames.join()}`),
+      ],
     }
   }
 
@@ -212,7 +235,7 @@ describe('a read-only copy of a folder', () => {
 
   test('blocks a rollback if no node has it', () => {
     expect(plan([starting], [], seen).findings).toEqual(['error plan.volumeEmpty'])
-    expect(plan([starting], [], onFirstNode).findings).toEqual(['warning plan.volumeEmpty'])
+    expect(plan([starting], [], onFirstNode).findings).toEqual(['noFiles node2'])
     expect(plan([running], [], seen).findings).toEqual([])
   })
 
@@ -220,9 +243,44 @@ describe('a read-only copy of a folder', () => {
     const labels = { 'swarmdeck.run-once': 'true' }
     const migration = serviceWith([copyMount], { Labels: labels, Mode: { Replicated: {} } })
     const reachable = new Map([['id-node1', []]])
-    expect(plan([migration], files, reachable).findings).toEqual(['error plan.volumeEmpty'])
-    expect(plan([starting], files, reachable).findings).toEqual(['warning plan.volumeEmpty'])
+    expect(plan([migration], files, reachable).findings).toContain('error plan.volumeEmpty')
     expect(plan([migration], files, seen).findings).toEqual([])
+  })
+
+  const onlyFirst = new Map([['id-node1', [filled]]])
+  const withTask = (service: DesiredService, more: object): DesiredService => ({
+    ...service,
+    spec: { ...service.spec, TaskTemplate: { ...service.spec.TaskTemplate, ...more } },
+  })
+  const pinned = withTask(starting, { Placement: { Constraints: ['node.hostname == node1'] } })
+
+  test('must reach every node that gets the service', () => {
+    expect(plan([starting], files, onlyFirst).findings).toEqual(['unreachable node2'])
+    const unpinned = { ...starting, live: { ...running.live, spec: pinned.spec } }
+    expect(plan([unpinned], files, onlyFirst).findings).toEqual(['unreachable node2'])
+  })
+
+  test('need not reach a node that the deploy does not write to', () => {
+    const ContainerSpec = { Image: '127.0.0.1:47271/shop_build:0123456789ab', Mounts: [copyMount] }
+    for (const service of [pinned, { ...running, changes: true }, withTask(starting, { ContainerSpec })])
+      expect(plan([service], files, onlyFirst).findings).toEqual([])
+    const withDownNode = nodes.map((node, index) =>
+      index === 0 ? node : { ...node, state: 'down' as const },
+    )
+    expect(plan([starting], files, onlyFirst, withDownNode).findings).toEqual([])
+    // A rollback has no files to write, and its copy was kept.
+    expect(plan([starting], [], onlyFirst).findings).toEqual(['warning plan.volumeUnchecked'])
+  })
+
+  test.each([
+    ['25.0.5', ['error plan.fileTooLarge']],
+    ['26.1.5', []],
+  ])('of a single file needs a subpath, on Docker %s: %j', (engineVersion, expected) => {
+    const VolumeOptions = { ...mount.VolumeOptions, Subpath: 'site' }
+    const all = nodes.map((node) => ({ ...node, engineVersion }))
+    expect(plan([serviceWith([{ ...copyMount, VolumeOptions }])], files, seen, all).findings).toEqual(
+      expected,
+    )
   })
 
   test('cannot be mounted writable', () => {
@@ -230,4 +288,11 @@ describe('a read-only copy of a folder', () => {
       'error plan.volumeIsCopy',
     ])
   })
+})
+
+test('the preflight refuses a volume that cannot be filled', async () => {
+  const { unfilled } = planVolumeFiles([item('create')], [web], project(files), nodes, new Map())
+  const proposal = proposeDeploy([{ ...web, unfilledVolumes: unfilled.get(web.name) }], [], [])
+  const { problems } = await checkProposal(proposal)
+  expect(problems.find(({ code }) => code === 'plan.volumeEmpty')?.harm).toMatchObject({ kind: 'outage' })
 })

@@ -1,4 +1,6 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
+import { posix } from 'node:path'
+import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type {
@@ -8,6 +10,9 @@ import type {
   StackFile,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import type { ProposedService } from '../../../core/actions/proposal.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { isPlaceholder, pathInFolder, readMountedFiles } from '../../../core/compose/mountedFiles.ts'
 import { runsOnce } from '../startOrder/readStartOrder.ts'
@@ -20,7 +25,7 @@ import {
 } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import { folderCopyLabel, folderLabel } from '../../../../shared/compose/folderVolumes.ts'
 import type { FillVolumeOptions } from '../../storage/index.ts'
-import { findEligibleNodes } from '../../services/index.ts'
+import { findEligibleNodes, replicaCount } from '../../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
 
@@ -32,8 +37,11 @@ interface VolumeFilesPlan {
   readonly items: PlanItem[]
   readonly findings: readonly PlanFinding[]
   readonly fills: readonly VolumeFill[]
+  /** By service. The preflight refuses them. */
+  readonly unfilled: ReadonlyMap<string, readonly Unfilled[]>
 }
 
+type Unfilled = NonNullable<ProposedService['unfilledVolumes']>[number]
 type Source = Pick<StackSource, 'files' | 'compose' | 'listings'>
 type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint'>
 type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
@@ -58,6 +66,29 @@ interface Fill {
   readonly nodes: readonly SwarmNode[]
   readonly labels: Readonly<Record<string, string>>
   readonly problem: Problem | undefined
+  /** The nodes that need the files, but cannot get them. */
+  readonly unfilled?: readonly SwarmNode[]
+}
+
+/** The place of a single file's volume in the container that fills it. */
+const FILE_VOLUME_TARGET = '/swarmdeck-file'
+const MIN_SUBPATH_ENGINE = 26
+
+/** Lists the nodes whose volumes decide whether a deploy can go ahead: those of a new folder mount, or of a migration's. */
+export function listNodesToFill(
+  services: ReadonlyArray<Pick<DesiredService, 'name' | 'spec'>>,
+  live: ReadonlyArray<Pick<DesiredService, 'spec'>>,
+  nodes: readonly SwarmNode[],
+): string[] {
+  const mounted = new Set(live.flatMap(({ spec }) => listMounts(spec).map(({ Source }) => Source)))
+  return services
+    .filter(({ spec }) =>
+      listMounts(spec).some(
+        ({ Source, VolumeOptions }) =>
+          VolumeOptions?.Labels?.[folderLabel] && (runsOnce(spec) || !mounted.has(Source)),
+      ),
+    )
+    .flatMap(({ name, spec }) => findEligibleNodes(name, spec, nodes).map(({ id }) => id))
 }
 
 /**
@@ -74,7 +105,7 @@ export function planVolumeFiles(
   const planned = items.map((item) => {
     const mounts = services.flatMap((service) => findFolderMount(service, item.name) ?? [])
     const [first] = mounts
-    if (first === undefined) return { item, findings: [], fills: [] }
+    if (first === undefined) return { item, findings: [], fills: [], unfilled: [] }
     const { folder, options } = first
     const record = readProjectRecord(source)
     const compose = [...source.compose, ...(record?.files ?? []), ...(record?.included ?? [])]
@@ -108,22 +139,45 @@ export function planVolumeFiles(
       files: inFolder(fill.files, folder),
       node,
     }))
-    const findings = fill.problem
-      ? [{ ...fill.problem, item: item.name, kind: 'volume' as const, place: null }]
-      : []
+    const unfilled = mounts.flatMap(({ service }, index) => {
+      const lacking = (fill.unfilled ?? []).filter((node) => eligible[index]?.includes(node))
+      if (lacking.length === 0 || !startsTasks(service)) return []
+      const hostnames = lacking.map(({ hostname }) => hostname)
+      return {
+        service,
+        folder,
+        hostnames,
+        cause: fill.files.length > 0 ? ('unreachable' as const) : ('noFiles' as const),
+      }
+    })
+    const problem = checkSubpath(mounts, eligible.flat()) ?? checkMigrations(unfilled) ?? fill.problem
+    const findings = problem ? [{ ...problem, item: item.name, kind: 'volume' as const, place: null }] : []
     const count = fill.files.length === 1 ? '1 file' : `${fill.files.length} files`
     const note = `${item.note}. ${count} will be copied from ${folder}`
     return {
       item: fills.length * fill.files.length === 0 ? item : { ...item, note },
       findings,
       fills,
+      unfilled,
     }
   })
   return {
     items: planned.map(({ item }) => item),
     findings: planned.flatMap(({ findings }) => findings),
     fills: planned.flatMap(({ fills }) => fills),
+    unfilled: Map.groupBy(
+      planned.flatMap(({ unfilled }) => unfilled),
+      ({ service }) => service.name,
+    ),
   }
+}
+
+/** An image that is not built yet has no nodes. The plan after the build has only the nodes that received it. */
+function startsTasks({ spec, changes, migration }: DesiredService): boolean {
+  const awaitsBuild =
+    parseBuiltImage(imageOf(spec)) !== null &&
+    !spec.TaskTemplate?.Placement?.Constraints?.some(isBuildConstraint)
+  return changes && migration === undefined && replicaCount(spec) !== 0 && !awaitsBuild
 }
 
 /** A copy is named after its files, so it can be filled again on any node until a task uses it. */
@@ -132,9 +186,10 @@ function planCopy(volume: FolderVolume): Fill {
   // A stored revision has only some of the folder's files, or none. Never copy such a partial folder.
   const files = volume.isListed || findCopyDigest(item.name) === digestFiles(volume.files) ? volume.files : []
   const digest = digestFiles(inFolder(files, folder))
-  const isInUse = mounts.some(
-    ({ service }) => service.live && findFolderMount({ ...service, spec: service.live.spec }, item.name),
+  const users = mounts.flatMap(({ service, service: { live } }) =>
+    live && findFolderMount({ ...service, spec: live.spec }, item.name) ? live : [],
   )
+  const isInUse = users.length > 0
   const isStarting = mounts.some(({ service }) => service.changes && service.migration === undefined)
   const reachable = volume.nodes.filter(({ id }) => nodeVolumes.has(id))
   // A volume without the digest label is empty, because Docker created it for a task.
@@ -147,25 +202,33 @@ function planCopy(volume: FolderVolume): Fill {
         message: `The volume ${item.name} must be mounted read-only, because it is a copy of ${folder} that a later deploy removes.`,
         hint: 'Remove “:ro” in the project’s own file instead, and deploy the project again.',
       }
-    if (isStarting && files.length === 0 && lacking.length > 0)
+    if (
+      isStarting &&
+      files.length === 0 &&
+      lacking.length > 0 &&
+      (isInUse || lacking.length === volume.nodes.length)
+    )
       return {
         severity: lacking.length === volume.nodes.length ? 'error' : 'warning',
         code: 'plan.volumeEmpty',
         message: `This version of the folder ${folder} is not on ${formatHostnames(lacking)}.`,
         hint: 'Deploy the project from its folder or repository, at the version that you need.',
       }
-    return (
-      (isStarting && !isInUse ? checkNodes(volume) : undefined) ??
-      (files.length > 0 ? checkDigests(volume, [digest]) : undefined)
-    )
+    if (files.length > 0) return checkDigests(volume, [digest])
+    return isStarting && !isInUse ? checkUnread(volume) : undefined
   }
+  const problem = findProblem()
+  const unfilled = files.length > 0 ? listUnreachable(volume) : lacking
+  // The deploy changes nothing for a node on which a task could already mount the copy.
+  const usable = users.flatMap(({ name, spec }) => findEligibleNodes(name, spec, unfilled))
   // An interrupted deploy may have left an incomplete copy.
   const nodes = files.length === 0 ? [] : isInUse ? lacking : reachable
   return {
     files,
     nodes,
     labels: { [folderDigestLabel]: digest, [folderCopyLabel]: 'true' },
-    problem: findProblem(),
+    problem,
+    unfilled: problem?.severity === 'error' ? [] : unfilled.filter((node) => !usable.includes(node)),
   }
 }
 
@@ -183,7 +246,8 @@ function planFirstFill(volume: FolderVolume): Fill {
   if (item.verb !== 'create') {
     // Version 0.3 also copied untracked files. A revision stores no files, so a rollback has nothing to compare.
     const current = listing.read === 'none' ? [] : [digest, digestFiles(inFolder(volume.files, folder))]
-    const problem = checkFirstFill(volume) ?? (hasContent ? checkDigests(volume, current) : undefined)
+    const comparison = hasContent ? (checkDigests(volume, current) ?? checkUnread(volume)) : undefined
+    const problem = checkFirstFill(volume) ?? comparison
     return { files, nodes: [], labels, problem }
   }
   // A project's empty volume gets the digest too, so that a later deploy notices new tracked files.
@@ -201,12 +265,12 @@ function planFirstFill(volume: FolderVolume): Fill {
       ? 'If the service needs them, commit them, or add “:ro” to the folder’s mounts.'
       : `If ${folder} is on a node, mount it by its absolute path instead.`,
   }
-  const unreachable = files.length > 0 ? checkNodes(volume) : undefined
   return {
     files,
     nodes,
     labels,
-    problem: unreachable ?? (untracked || !hasContent ? missingFiles : undefined),
+    problem: untracked || !hasContent ? missingFiles : undefined,
+    unfilled: hasContent ? listUnreachable(volume) : [],
   }
 }
 
@@ -240,15 +304,42 @@ function checkDigests(volume: FolderVolume, current: readonly string[]): Problem
   }
 }
 
-/** A migration would succeed on an empty folder, so it must not start. */
-function checkNodes({ item, mounts, nodes, nodeVolumes }: FolderVolume): Problem | undefined {
-  const unreachable = nodes.filter(({ id }) => !nodeVolumes.has(id))
+const listUnreachable = ({ nodes, nodeVolumes }: FolderVolume): SwarmNode[] =>
+  nodes.filter(({ id }) => !nodeVolumes.has(id))
+
+/** A migration would succeed on an empty folder, so no option overrides this. */
+function checkMigrations(all: ReadonlyArray<Unfilled & { service: DesiredService }>): Problem | undefined {
+  const found = all.find(({ service }) => runsOnce(service.spec))
+  if (found === undefined) return undefined
+  return {
+    severity: 'error',
+    code: 'plan.volumeEmpty',
+    message: `The migration ${found.service.name} must not run without ${found.folder}.`,
+    hint: '',
+  }
+}
+
+function checkUnread(volume: FolderVolume): Problem | undefined {
+  const unreachable = listUnreachable(volume)
   if (unreachable.length === 0) return undefined
   return {
-    severity: mounts.some(({ service }) => runsOnce(service.spec)) ? 'error' : 'warning',
-    code: 'plan.volumeEmpty',
-    message: `The volume ${item.name} will start empty: ${formatHostnames(unreachable)} cannot be reached.`,
-    hint: 'Restore the connection to each node, or pin the service to a reachable node.',
+    severity: 'warning',
+    code: 'plan.volumeUnchecked',
+    message: `The volume ${volume.item.name} may lack this version of ${volume.folder}: ${formatHostnames(unreachable)} cannot be reached.`,
+    hint: 'To let Swarmdeck compare them, add each node to ~/.ssh/known_hosts, or restore its connection.',
+  }
+}
+
+/** An older Engine ignores the subpath, and would mount a folder in place of the file. */
+function checkSubpath(mounts: readonly FolderMount[], nodes: readonly SwarmNode[]): Problem | undefined {
+  const file = mounts.find(({ isFile }) => isFile)
+  const tooOld = nodes.find(({ engineVersion }) => Number.parseInt(engineVersion, 10) < MIN_SUBPATH_ENGINE)
+  if (file === undefined || tooOld === undefined) return undefined
+  return {
+    severity: 'error',
+    code: 'plan.fileTooLarge',
+    message: `${file.folder} is too large for a config, and Docker ${tooOld.engineVersion} on ${tooOld.hostname} cannot mount it from a volume.`,
+    hint: `Mount its folder with “:ro” instead, copy it into the image, or update Docker to ${MIN_SUBPATH_ENGINE} or later.`,
   }
 }
 
@@ -256,7 +347,7 @@ const findDigest = ({ item, nodeVolumes }: FolderVolume, nodeId: string): string
   nodeVolumes.get(nodeId)?.find(({ name }) => name === item.name)?.folderDigest
 
 const inFolder = (files: readonly StackFile[], folder: string): StackFile[] =>
-  files.map((file) => ({ ...file, path: pathInFolder(file.path, folder) }))
+  files.map((file) => ({ ...file, path: pathInFolder(file.path, folder) || posix.basename(folder) }))
 
 const formatHostnames = (nodes: readonly SwarmNode[]): string =>
   formatList(nodes.map(({ hostname }) => hostname))
@@ -268,7 +359,8 @@ function findFolderMount(service: DesiredService, volume: string) {
   const labels = { ...mount?.VolumeOptions?.Labels }
   const folder = labels[folderLabel]
   if (folder === undefined) return null
-  const target = cleanPath(mount?.Target ?? '')
+  const isFile = Boolean(mount?.VolumeOptions?.Subpath)
+  const target = isFile ? FILE_VOLUME_TARGET : cleanPath(mount?.Target ?? '')
   const user = container?.User ?? ''
   const [uid = 0, gid = uid] = /^\d+(:\d+)?$/.test(user) ? user.split(':').map(Number) : []
   return {
@@ -279,6 +371,7 @@ function findFolderMount(service: DesiredService, volume: string) {
       Type !== 'bind' && Target?.startsWith(`${target}/`) ? pathInFolder(Target, target) : [],
     ),
     isReadOnly: mount?.ReadOnly === true,
+    isFile,
     options: {
       volume: { name: volume, driver: 'local', options: {}, labels },
       image: container?.Image ?? '',

@@ -47,6 +47,8 @@ export interface PlanRequest extends DomainOptions {
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   readonly keepImages?: boolean | undefined
+  /** See the contract of `stacks.plan`. */
+  readonly pull?: boolean | undefined
   /**
    * The revision to roll back to, if this is a rollback. The plan then uses that revision's exact images and
    * does not warn about outdated files.

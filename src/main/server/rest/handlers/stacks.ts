@@ -105,6 +105,7 @@ export const deploy: Handler = {
         versionObjects: project !== false,
         prune,
         resolveImage: resolve,
+        pull: request.body['resolveImage'] === 'always',
         keepRotatedSecrets: true,
         unreviewed: !input.dryRun,
       },

@@ -207,6 +207,14 @@ export function PlanStep(props: PlanStepProps) {
             onChange={(event) => setRebuild(event.currentTarget.checked)}
           />
         )}
+        {record !== null &&
+          (choices.pull || findings.some(({ code, item }) => code === 'plan.imagesKept' && item)) && (
+            <Checkbox
+              label="Update databases and brokers"
+              checked={choices.pull === true}
+              onChange={(event) => setChoices({ ...choices, pull: event.currentTarget.checked })}
+            />
+          )}
         {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
         {(shouldAutoDeploy || autoDeploy.rule?.on) && record !== null && (
           <OutdatedHostNotice connectionId={connectionId} />
@@ -353,6 +361,7 @@ interface PlanOptions {
   readonly prune: boolean | undefined
   readonly resolveImage: StackPlan['resolveImage']
   readonly keepImages?: boolean
+  readonly pull?: boolean
 }
 
 interface PlanState {
@@ -384,7 +393,7 @@ function usePlan(
   storageNodes: StorageChoices | undefined,
 ): PlanState {
   const client = useClient()
-  const { prune, resolveImage, keepImages, isProject, rebuild } = options
+  const { prune, resolveImage, keepImages, pull, isProject, rebuild } = options
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
@@ -406,6 +415,7 @@ function usePlan(
       prune,
       resolveImage,
       keepImages,
+      pull,
       storageNodes,
       lastVolumeCreation,
       rebuild,
@@ -422,7 +432,7 @@ function usePlan(
               resolveImage,
               keepImages,
               prepareStorage: true,
-              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild }),
+              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild, pull }),
               replacedProject: planned.project,
               unedited: planned.unedited,
               ...(isProject && domainOptions),

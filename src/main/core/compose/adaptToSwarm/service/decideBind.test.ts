@@ -293,3 +293,45 @@ describe('a later deploy', () => {
 it('does not name a volume like a Windows drive', () => {
   expect(translate(['web: { image: web, volumes: ["./d:/data"] }']).mounts).toEqual({ web: 'd_data' })
 })
+
+describe('a file that no config can hold', () => {
+  const large = 'x'.repeat(1100 * 1024)
+
+  it.each([
+    ['./deny.conf:/etc/deny.conf:ro', 'deny.conf'],
+    ['./blocked.txt:/etc/blocked.txt', 'blocked.txt'],
+    ['./rules:/etc/rules', 'rules/a.conf'],
+  ])('still arrives if it is emptied: %s', (mount, path) => {
+    const services = [other('proxy', mount)]
+    const first = translate(services, { [path]: 'deny' })
+    const emptied = translate(services, { [path]: '' }, { deployed: first.source })
+    expect(emptied.mounts).toEqual(first.mounts)
+    expect(Object.values(emptied.file?.configs ?? {})).toMatchObject([{ template_driver: 'golang' }])
+    expect(translate(services, { [path]: '' }, { deployed: emptied.source }).mounts).toEqual(first.mounts)
+  })
+
+  it.each(['./list.txt:/list.txt:ro', './list.txt:/list.txt'])('still arrives if it grows: %s', (mount) => {
+    const services = [other('proxy', mount)]
+    let deployed = translate(services, { 'list.txt': 'small' }).source
+    for (const text of [large, `${large}!`]) {
+      const { source, mounts, file } = translate(services, { 'list.txt': text }, { deployed })
+      expect(mounts).toEqual({ proxy: 'list_txt_DIGEST:ro' })
+      expect(file?.services[0]?.volumes?.[0]?.volume).toEqual({ nocopy: true, subpath: 'list.txt' })
+      deployed = source
+    }
+  })
+
+  it.each<[string, string, Files, Options?]>([
+    ['an empty log', './app.log:/app.log', { 'app.log': '' }],
+    ['an empty acme.json', './acme.json:/acme.json', { 'acme.json': '' }],
+    ['a large database', './app.db:/app.db', { 'app.db': large }],
+    [
+      'a file above the limit',
+      './geo.mmdb:/geo.mmdb:ro',
+      {},
+      { listings: { 'geo.mmdb': { tracked: ['geo.mmdb'], read: 'none' } } },
+    ],
+  ])('stays a path on the node: %s', (_, mount, files, options) => {
+    expect(translate([other('proxy', mount)], files, options).mounts['proxy']).toMatch(/^\/srv\/shop\//)
+  })
+})

@@ -23,7 +23,7 @@ export function decideBind(bind: RelativeBind): BindDecision {
   const isForMigrations =
     bind.hasTrackedContent &&
     all.every((each) => runOnce.has(each.context.service ?? '') && !hasDatabaseFile(each))
-  const isCopy = hasFiles(bind) && (isForMigrations || all.every(({ readOnly }) => readOnly))
+  const isCopy = hasFiles(bind) && (isForMigrations || all.every((each) => each.readOnly || each.isSentFile))
   if (bind.localPath !== null) {
     const isConfig = bind.isOneFile && !bind.hasCodeName && bind.isOnlyRead && canUseConfigs(bind)
     return { way: isConfig ? 'configs' : 'bind', isCopy }
@@ -31,7 +31,7 @@ export function decideBind(bind: RelativeBind): BindDecision {
   if (isForMigrations) {
     // The image has the current files too, and a copy of the whole context would hide what the build added.
     if (bind.isInImage && (bind.inBuild === '' || listing.read !== 'all')) return { way: 'out', isCopy }
-    return { way: canUseConfigs(bind) ? 'configs' : chooseStorage(bind), isCopy }
+    return { way: canUseConfigs(bind) ? 'configs' : chooseStorage(bind, isCopy), isCopy }
   }
 
   // A read-only mount gets the project's current files. If there are none, it keeps its volume or host folder.
@@ -51,13 +51,16 @@ export function decideBind(bind: RelativeBind): BindDecision {
     others.some((each) => (chosenWay(each) ?? (becomesConfigs(each) ? 'configs' : '')) !== 'configs')
   if (isCode(bind) && !hasVolume) return { way: 'out', isCopy }
   const previous = mounted.get(projectPath)?.way
-  return { way: previous ?? (becomesConfigs(bind) && !hasVolume ? 'configs' : chooseStorage(bind)), isCopy }
+  return {
+    way: previous ?? (becomesConfigs(bind) && !hasVolume ? 'configs' : chooseStorage(bind, isCopy)),
+    isCopy,
+  }
 }
 
 const hasFiles = ({ listing }: RelativeBind): boolean => listing.tracked.length + listing.untracked.length > 0
 
-const canUseConfigs = ({ context, files, listing }: RelativeBind): boolean =>
-  listing.read === 'all' && canStoreInSwarm(context, files)
+const canUseConfigs = ({ context, files, listing, mayBeEmpty }: RelativeBind): boolean =>
+  listing.read === 'all' && canStoreInSwarm(context, files, mayBeEmpty)
 
 function becomesConfigs(bind: RelativeBind): boolean {
   const { path, files, isOneFile, listing } = bind
@@ -80,8 +83,8 @@ const isBesideCode = ({ context, hasCodeName, inBuild }: RelativeBind): boolean 
     sources.some((each) => isCopiedBy(each, inBuild ?? '')),
   ) !== false
 
-/** A single file cannot be a volume. A missing path counts as a file if it has an extension. */
-const chooseStorage = (bind: RelativeBind): string =>
-  bind.isOneFile || (!hasFiles(bind) && (/\.[a-z]{1,5}$/.test(bind.path) || isDatabaseFile(bind.path)))
-    ? 'bind'
-    : 'local'
+/** A single file can only be a read-only copy. A missing path counts as a file if it has an extension. */
+function chooseStorage(bind: RelativeBind, isCopy: boolean): string {
+  if (bind.isOneFile) return isCopy && bind.isSentFile && bind.files.length > 0 ? 'local' : 'bind'
+  return !hasFiles(bind) && (/\.[a-z]{1,5}$/.test(bind.path) || isDatabaseFile(bind.path)) ? 'bind' : 'local'
+}

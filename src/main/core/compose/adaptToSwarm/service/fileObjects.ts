@@ -20,6 +20,8 @@ import { expandVariables, type RuleContext } from '../ruleContext.ts'
 /** Swarm's size limits for one config or secret. */
 const MAX_BYTES = { configs: 1000 * 1024, secrets: 500 * 1024 }
 const MAX_FILES = 20
+/** Swarm rejects an empty config, but not a template that results in no text. */
+const EMPTY_TEMPLATE: StackFile = { path: 'swarmdeck-empty-file', text: '{{""}}', encoding: 'utf8' }
 /** For the stack's name and the key together. Docker allows 64, and the rest is for suffixes such as `_2_v12`. */
 const MAX_NAME_CHARS = 55
 
@@ -40,12 +42,16 @@ export const areSecrets = (files: readonly StackFile[]): boolean =>
  * Whether the mounted files can be stored as configs and secrets. False if they include one of the stack's
  * Compose files: the mount is then the whole project folder, and storing it would expose `.env`.
  */
-export const canStoreInSwarm = ({ stack }: RuleContext, files: readonly StackFile[]): boolean =>
+export const canStoreInSwarm = (
+  { stack }: RuleContext,
+  files: readonly StackFile[],
+  mayBeEmpty = false,
+): boolean =>
   files.length > 0 &&
   files.length <= MAX_FILES &&
   files.every((file) => {
     const size = Buffer.byteLength(file.text, file.encoding)
-    return size > 0 && size <= MAX_BYTES[kindOf(file)] && !stack.compose.includes(file.path)
+    return (size > 0 || mayBeEmpty) && size <= MAX_BYTES[kindOf(file)] && !stack.compose.includes(file.path)
   })
 
 /** Returns a phrase such as "a config" or "3 configs and a secret". */
@@ -57,8 +63,10 @@ export function describeFileObjects(files: readonly StackFile[]): string {
 }
 
 /** Declares the file as a config or secret and mounts it at `target`. */
-export function mountAsFileObject(context: RuleContext, file: StackFile, target: string): void {
-  const { root, name: stack } = context.stack
+export function mountAsFileObject(context: RuleContext, mounted: StackFile, target: string): void {
+  const { root, name: stack, files } = context.stack
+  const file = mounted.text === '' ? EMPTY_TEMPLATE : mounted
+  files.set(file.path, file)
   const kind = kindOf(file)
   const declarations = ensureMap(root, kind)
   const fileName = file.path.slice(file.path.lastIndexOf('/') + 1)
@@ -69,7 +77,8 @@ export function mountAsFileObject(context: RuleContext, file: StackFile, target:
   const path = fromProjectPath(context, file.path)
   const key = nameFromPath(path).slice(-Math.max(1, MAX_NAME_CHARS - stack.length))
   const name = existing === undefined ? uniqueName(root, kind, key) : (textOf(existing.key) ?? '')
-  if (existing === undefined) setKey(declarations, name, mapping({ file: plainScalar(path) }))
+  const template = file === EMPTY_TEMPLATE && { template_driver: plainScalar('golang') }
+  if (existing === undefined) setKey(declarations, name, mapping({ file: plainScalar(path), ...template }))
   const reference = mapping({ source: plainScalar(name), target: plainScalar(target) })
   const {
     uid,

@@ -1,7 +1,9 @@
 // Gathers the facts about a bind mount of a project's file or folder.
 import { posix } from 'node:path'
+import { isMap } from 'yaml'
 import { isDatabaseFile } from '../../../../../shared/databases/databaseFiles.ts'
 import type { MountListing, StackFile } from '../../../../../shared/model/swarm/stack.ts'
+import { seqIn, textIn } from '../../../../../shared/yaml/yamlNodes.ts'
 import { isCopiedBy } from '../../dockerfileStages.ts'
 import { cleanPath, hasDriveLetter, resolveInFolder } from '../../load/paths.ts'
 import { isAtOrBelow, isPlaceholder, pathInFolder, readMountedFiles } from '../../mountedFiles.ts'
@@ -30,6 +32,10 @@ export interface RelativeBind extends Mount {
   readonly isInImage: boolean
   /** True if the mount is read-only, or if its names and files suggest that the service does not write to it. */
   readonly isOnlyRead: boolean
+  /** True for a single file that the service only reads, or that the last deploy sent. Such a file is sent at any size. */
+  readonly isSentFile: boolean
+  /** False if the mount has an empty file that the service probably fills, or that only keeps a folder in Git. */
+  readonly mayBeEmpty: boolean
   /** The absolute path, if the Engine runs on the computer that has the project's folder. */
   readonly localPath: string | null
 }
@@ -84,6 +90,14 @@ export function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
     ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
     !configFilePattern.test(inBuild)
   const content = listing.tracked.filter((each) => !isPlaceholder(each))
+  const isOnlyRead =
+    readOnly ||
+    (!writableFilePattern.test(path) && (configFilePattern.test(path) || (isOneFile && areSecrets(files)))) ||
+    (!isOneFile &&
+      ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
+      files.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text)))
+  const localPath = findLocalPath(context, path, projectPath)
+  const isSentFile = isOneFile && localPath === null && (isOnlyRead || wasSent(context, target))
   return {
     ...mount,
     context,
@@ -105,16 +119,23 @@ export function inspectBind(context: RuleContext, mount: Mount): RelativeBind {
         inBuild,
         content.map((each) => pathInFolder(each, buildContext ?? '.')),
       ),
-    isOnlyRead:
-      readOnly ||
-      (!writableFilePattern.test(path) &&
-        (configFilePattern.test(path) || (isOneFile && areSecrets(files)))) ||
-      (!isOneFile &&
-        ![path, target].some((each) => dataFolderPattern.test(each) || writableConfigPattern.test(each)) &&
-        files.every(({ encoding, text }) => encoding === 'utf8' && !/^services:/m.test(text))),
-    localPath: findLocalPath(context, path, projectPath),
+    isOnlyRead,
+    isSentFile,
+    mayBeEmpty:
+      isSentFile ||
+      files.every(
+        (file) =>
+          file.text !== '' || wasSent(context, posix.join(target, pathInFolder(file.path, projectPath))),
+      ),
+    localPath,
   }
 }
+
+/** Whether the last deploy mounted a config, a secret or a volume's file at the target. */
+const wasSent = ({ stack, service }: RuleContext, target: string): boolean =>
+  (stack.deployed?.services.get(service ?? '') ?? [])
+    .flatMap((node) => ['configs', 'secrets', 'volumes'].flatMap((key) => seqIn(node, key)?.items ?? []))
+    .some((item) => isMap(item) && textIn(item, 'target') === target && textIn(item, 'type') !== 'bind')
 
 /** The path and the files are relative to the build context. */
 function copiesCode(context: RuleContext, path: string, files: readonly string[]): boolean {

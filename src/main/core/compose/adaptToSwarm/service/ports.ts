@@ -1,6 +1,7 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
 import {
+  BROKER_IMAGES,
   DATABASE_PORT_RISK,
   isDatabaseImage,
   isDatabasePort,
@@ -27,8 +28,6 @@ import { isConvertedPort } from './convertedPorts.ts'
 
 /** The relay's configuration must fit in an environment variable. */
 const MAX_RELAYED_RANGE = 100
-export const BROKER_IMAGES =
-  /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 
 export const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
 export const relayOption = (address: string) => ({

@@ -1,4 +1,5 @@
 // Converts bind mounts of project files and folders into mounts that work on any node.
+import { posix } from 'node:path'
 import { isMap } from 'yaml'
 import { capitalize } from '../../../../../shared/text/strings.ts'
 import {
@@ -6,6 +7,7 @@ import {
   ensureMap,
   mapping,
   plainScalar,
+  quoted,
   seqIn,
   setKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
@@ -91,7 +93,7 @@ function proposeReplacement(bind: RelativeBind, item: unknown, decision: BindDec
   }
   const ways = [
     ...(inBuild !== null ? [{ id: 'out', label: 'Remove the mount (the files are in the image)' }] : []),
-    ...(canStoreInSwarm(context, files)
+    ...(canStoreInSwarm(context, files, bind.mayBeEmpty)
       ? [{ id: 'configs', label: `${capitalize(objectsLabel)} mounted in every task` }]
       : []),
     ...(isRead || way === 'local' ? [{ id: 'local', label: capitalize(volume) }] : []),
@@ -127,7 +129,8 @@ function proposeReplacement(bind: RelativeBind, item: unknown, decision: BindDec
     textFor: ['nfs', 'cifs', 'bind'],
     at: item,
   })
-  if (isRefused(choice)) context.stack.unread.set(bind.projectPath, isCopy ? 'all' : 'tracked')
+  if (isRefused(choice) || (bind.isSentFile && isCopy && !isRead))
+    context.stack.unread.set(bind.projectPath, isCopy ? 'all' : 'tracked')
   return choice
 }
 
@@ -192,8 +195,22 @@ function replaceBind(
     ...(isNfs || hasLocalData ? ['nocopy'] : []),
   ]
   const volume = declareVolume(bind, way, enteredText, isNamedAfterFiles)
+  if (isNamedAfterFiles && bind.isOneFile) return [mountFileOf(volume, bind)]
   return [plainScalar(`${volume}:${target}${formatOptions(flags)}`)]
 }
+
+/** Mounts a file that is too large for a config from its volume. */
+const mountFileOf = (volume: string, { projectPath, target }: RelativeBind) =>
+  mapping({
+    type: plainScalar('volume'),
+    source: plainScalar(volume),
+    target: plainScalar(target),
+    read_only: plainScalar('true'),
+    volume: mapping({
+      nocopy: plainScalar('true'),
+      subpath: quoted(escapeDollars(posix.basename(projectPath))),
+    }),
+  })
 
 /** Records what the next translation and the plan's guard need, and warns if the service will lack files. */
 function recordOutcome(bind: RelativeBind, { way }: Choice, { isCopy }: BindDecision): void {

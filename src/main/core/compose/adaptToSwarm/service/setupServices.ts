@@ -1,6 +1,6 @@
 // Chooses the restart policy of a service that has none. Compose leaves an exited container stopped, but Swarm
 // restarts it, so a setup service would repeat its work.
-import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
+import { BROKER_IMAGES, isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import {
   ensureMap,
   hasKey,
@@ -16,7 +16,6 @@ import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { toAssignments } from './assignments.ts'
 import { findBuiltDatabase } from './builtImage.ts'
 import { networksOf } from './networking.ts'
-import { BROKER_IMAGES } from './ports.ts'
 import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 
 /** Must run before the service's ports, labels and mounts are adapted. */
