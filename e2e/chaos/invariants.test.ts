@@ -3,6 +3,7 @@ import type { Backup } from './backupLedger.ts'
 import {
   checkHostFolders,
   checkNewBackups,
+  checkOldCopies,
   checkOutcome,
   checkPruning,
   checkWrites,
@@ -121,13 +122,20 @@ test.each([
   ['has every earlier write', 'succeeded', [backup(1)], []],
   ['lacks an earlier write', 'failed', [backup(1, { writes: writes('a') })], ['backup-restores']],
   ['is missing after a success', 'succeeded', [], ['success-is-true']],
-  ['is of an abandoned volume', 'succeeded', [backup(1, { node: 'node3' })], ['backup-restores']],
-  ['includes an old copy', 'succeeded', [backup(1), backup(2, { node: 'node3' })], ['backup-restores']],
+  ['is of an abandoned volume', 'succeeded', [backup(1, { node: 'node3' })], ['success-is-true']],
   ['is missing after a failure', 'failed', [], []],
 ] as const)('a new backup %s', (_, status, added, expected) => {
   expect(violated(checkNewBackups(history('abcd'), added, request('manual'), outcome(status)))).toEqual(
     expected,
   )
+})
+
+test('a backup must not include an old copy', () => {
+  const check = (...added: Backup[]) => violated(checkOldCopies(history('abcd'), added, request('manual')))
+  expect([check(backup(1)), check(backup(1), backup(2, { node: 'node3' }))]).toEqual([
+    [],
+    ['backup-restores'],
+  ])
 })
 
 test.each([

@@ -160,7 +160,7 @@ export const findDeletedCopies = (before: readonly DataCopy[], after: readonly D
 
 /**
  * Checks that each new backup contains all writes that were made before the action started. If a backup action
- * succeeded, also checks that it created a backup of the workload. A backup must not include an old copy.
+ * succeeded, also checks that it created a backup of the workload.
  */
 export function checkNewBackups(
   { workload, taskBefore, before, anywhere }: History,
@@ -173,11 +173,6 @@ export function checkNewBackups(
     ({ name, node }) =>
       name === serviceName(workload) || (name === taskBefore.volume && node === taskBefore.node),
   )
-  const ofOldCopy = added.find(({ name, node }) => name === taskBefore.volume && node !== taskBefore.node)
-  if (ofOldCopy !== undefined && request !== undefined)
-    return [
-      { invariant: 'backup-restores', detail: `${ofOldCopy.path} is of the old copy on ${ofOldCopy.node}` },
-    ]
   if (
     currentDataBackups.length === 0 &&
     outcome.status === 'succeeded' &&
@@ -193,6 +188,21 @@ export function checkNewBackups(
       : [{ invariant: 'backup-restores', detail: `${path} lacks ${summarize(missing)}` }]
   })
 }
+
+/** Checks that a requested backup did not read an old copy on another node. */
+export const checkOldCopies = (
+  { taskBefore }: History,
+  added: readonly Backup[],
+  request: BackupRequest | undefined,
+): Violation[] =>
+  added
+    .filter(
+      ({ name, node }) => request !== undefined && name === taskBefore.volume && node !== taskBefore.node,
+    )
+    .map(({ path, node }) => ({
+      invariant: 'backup-restores',
+      detail: `${path} is of the old copy on ${node}`,
+    }))
 
 /**
  * Checks that no backup was deleted too early. A rule may delete only its own backups, and only if enough

@@ -28,9 +28,14 @@ export async function readVolume(workload: WorkloadName, { swarmdeck, tasks }: C
 /** The rows on the Backups page that look like the workload's current data. */
 export async function readBackupRows(
   workload: WorkloadName,
-  { swarmdeck, tasks }: Context,
+  { swarmdeck, tasks, displaced }: Context,
 ): Promise<DataWithBackups[]> {
   const name = workload === 'db' ? serviceName(workload) : tasks[workload].volume
   const rows = await list(swarmdeck, '/api/backups', dataWithBackups)
-  return rows.filter((row) => row.name === name && row.state !== 'unused')
+  return rows.filter(
+    (row) =>
+      row.name === name &&
+      row.state !== 'unused' &&
+      (!displaced.has(workload) || row.node === tasks[workload].node),
+  )
 }

@@ -6,6 +6,7 @@ import { runActionWithFailure } from './injectFailure.ts'
 import {
   checkHostFolders,
   checkNewBackups,
+  checkOldCopies,
   checkOutcome,
   checkPruning,
   checkRoute,
@@ -37,6 +38,7 @@ export class StepRunner {
   readonly #destination: Destination
   readonly #ledger: BackupLedger
   readonly #leftovers = new LeftoverTracker()
+  readonly #displaced = new Set<WorkloadName>()
   /**
    * The state after the previous step. Each step is compared with this state instead of the initial state, so a
    * lost write is not reported again in later steps.
@@ -64,6 +66,7 @@ export class StepRunner {
       destination: this.#destination,
       tasks,
       backups: this.#ledger.backups,
+      displaced: this.#displaced,
       stepId,
       hasFailure: failure !== null,
     }
@@ -106,6 +109,7 @@ export class StepRunner {
       // After a lost node is restored, its workloads must have their data again, even if Swarm moved them first.
       if (!movedBySwarm(history, outcome.status === 'succeeded' ? killedNode : (killedNode ?? lostNode)))
         return { ...history, anywhere: null }
+      this.#displaced.add(workload)
       const copies = await lab.readCopies(workload)
       return { ...history, anywhere: new Set(copies.flatMap(({ writes }) => Array.from(writes))) }
     })
@@ -118,6 +122,7 @@ export class StepRunner {
       const restoredWrites = restored.find(({ workload }) => workload === history.workload)?.writes ?? null
       violations.push(...checkWrites(history, outcome, restoredWrites))
       violations.push(...checkNewBackups(history, added, backup, outcome))
+      if (!this.#displaced.has(history.workload)) violations.push(...checkOldCopies(history, added, backup))
     }
     violations.push(...checkPruning(context.backups, backups, backup))
     const moved = Object.values(histories).filter(({ anywhere }) => anywhere !== null)

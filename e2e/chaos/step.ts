@@ -13,6 +13,8 @@ export interface Context {
   readonly tasks: Readonly<Record<WorkloadName, Task>>
   /** The backups that were listed when the step started, oldest first. */
   readonly backups: readonly Backup[]
+  /** The workloads that Swarm has moved away from their data. Either of their copies may be the right one. */
+  readonly displaced: ReadonlySet<WorkloadName>
   /** Unique within a run, and valid in a volume name. */
   readonly stepId: string
   readonly hasFailure: boolean

@@ -12,7 +12,7 @@ export const migrate = (random: Random): Action =>
 export const migrateWorkload = (workload: WorkloadName, removeOld: boolean): Action => ({
   description: `migrate ${workload} to a new volume${removeOld ? ' and remove the old one' : ''}`,
   async run(context) {
-    const { swarmdeck, tasks, stepId, hasFailure } = context
+    const { swarmdeck, tasks, stepId, hasFailure, displaced } = context
     // An interrupted migration may have taken the suggested name.
     const name = volumeName(workload, `migrated${stepId}`)
     const volume = await readVolume(workload, context)
@@ -23,7 +23,7 @@ export const migrateWorkload = (workload: WorkloadName, removeOld: boolean): Act
       outcome: await swarmdeck.act(draftMigration(dialog, { ...presets, name, removeOld }).action),
       // Only a migration to a share uses this preset, and the lab has no shares.
       finish: async () =>
-        source === tasks[workload].node || (hasFailure && source === undefined)
+        source === tasks[workload].node || ((hasFailure || displaced.has(workload)) && source === undefined)
           ? []
           : [`the dialog presets ${source ?? 'no node'}, but ${workload} ran on ${tasks[workload].node}`],
       verify: ({ tasks: { [workload]: task } }) =>
