@@ -57,6 +57,9 @@ describe('the restore dialog defaults', () => {
     expect(initialRestoreOptions(lost, [down], nodes)).toMatchObject({ node: 'node4', move: true })
   })
 
+  it('do not switch a service to the backup of an old copy', () =>
+    expect(initialRestoreOptions({ ...data, isOld: true }, [down], []).move).toBe(false))
+
   it('do not move a service whose data is on a network share', () =>
     expect(initialRestoreOptions({ ...data, share: 'nas:/data' }, [down], []).move).toBe(false))
 })

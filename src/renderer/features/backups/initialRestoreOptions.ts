@@ -20,7 +20,17 @@ interface RestoreDefaults {
 export function initialRestoreOptions(
   data: Pick<
     DataWithBackups,
-    'name' | 'kind' | 'hostPath' | 'isFile' | 'copies' | 'node' | 'state' | 'share' | 'cluster' | 'containers'
+    | 'name'
+    | 'kind'
+    | 'hostPath'
+    | 'isFile'
+    | 'copies'
+    | 'node'
+    | 'state'
+    | 'share'
+    | 'cluster'
+    | 'containers'
+    | 'isOld'
   >,
   dependentServices: readonly Service[],
   nodes: readonly SwarmNode[],
@@ -49,8 +59,8 @@ export function initialRestoreOptions(
     ({ desired, running, withoutData }) => desired > 0 && (running === 0 || withoutData.length > 0),
   )
   // Do not switch the services to the restored volume by default if their data is on a network share or the
-  // backup comes from another swarm.
-  const isUsedHere = dependentServices.length > 0 && data.cluster === null
+  // backup comes from another swarm or an old copy.
+  const isUsedHere = dependentServices.length > 0 && data.cluster === null && data.isOld !== true
   const isBindMount =
     isHostPath(data.name) ||
     (data.kind !== 'volume' &&

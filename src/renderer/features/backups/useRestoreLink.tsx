@@ -16,8 +16,11 @@ export function useRestoreLink(connectionId: string, reading: BackupOverview | n
     const rest = new URLSearchParams(params)
     rest.delete('restore')
     setParams(rest, { replace: true })
-    const all = reading.data.filter(
+    const rows = reading.data.filter(
       ({ cluster, services, copies }) => cluster === null && copies.length > 0 && services.includes(service),
+    )
+    const all = rows.filter(
+      (each) => !each.isOld || rows.every(({ name, isOld }) => isOld || name !== each.name),
     )
     const withData = all.filter(({ copies }) => copies.some(({ withoutData }) => !withoutData))
     const restorableData = all.filter(

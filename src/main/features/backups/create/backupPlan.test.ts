@@ -6,6 +6,7 @@ import { nameOf, planBackup, type BackupPlan } from './backupPlan.ts'
 import { describeOmissions } from './createBackups.ts'
 import {
   inventory,
+  movedData,
   NFS_OPTIONS,
   pinnedTo,
   service,
@@ -33,6 +34,16 @@ describe('the old copy of a stopped service', () => {
     expect(planBackup(cluster, only(on('pages', 'node1'))).items).toMatchObject([
       { abandoned: { code: 'engine.conflict' } },
     ]))
+
+  it('fails the backup if the live copy is gone, until the service runs on the old copy', () => {
+    const dataFacts = movedData('wiki', 'pages', 'node1', 'node2')
+    const lost = inventory([web, wiki], [uploads, volume('pages', 'node1')], { dataFacts })
+    for (const action of [allData, { ...only(on('uploads', 'node1')), reportedServices: ['wiki'] }])
+      expect(kinds(planBackup(lost, action))).toEqual(['volume uploads', 'missing pages'])
+    const returned = service('wiki', ['pages:/data'], pinnedTo('node1'))
+    const running = inventory([returned], [volume('pages', 'node1', ['wiki'])], { dataFacts })
+    expect(kinds(planBackup(running, allData))).toEqual(['volume pages'])
+  })
 
   it('does not fail the backup while its node is down', () =>
     expect(

@@ -147,6 +147,7 @@ export function planBackup(
       items: [
         ...items.map((item) => markAbandoned(withOmitted(item), items, state, earlierBackups)),
         ...checkUnreadNodes(reported, false, context).failed,
+        ...planLostVolumes(reported, context),
       ],
       excluded: [],
       skippedPaths: listPaths(
