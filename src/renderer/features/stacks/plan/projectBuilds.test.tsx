@@ -116,3 +116,19 @@ it.each([
   await act(() => new Promise((resolve) => setTimeout(resolve, 50)))
   expect(screen.queryAllByText(/cannot auto-deploy a Compose project/)).toHaveLength(count)
 })
+
+it('offers to update a database that keeps its image', async () => {
+  const kept = {
+    severity: 'note',
+    code: 'plan.imagesKept',
+    message: 'db keeps its image.',
+    hint: '',
+  } as const
+  const view = renderBuild({
+    'stacks.plan': () => plan({ findings: [{ ...kept, item: 'shop_db', place: null }] }),
+  })
+  const checkbox = await screen.findByLabelText('Update databases and brokers')
+  expect(view.inputsOf('stacks.plan').at(-1)).not.toMatchObject({ pull: true })
+  fireEvent.click(checkbox)
+  await waitFor(() => expect(view.inputsOf('stacks.plan').at(-1)).toMatchObject({ pull: true }))
+})
