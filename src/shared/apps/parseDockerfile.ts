@@ -1,10 +1,30 @@
 // Finds the build secrets, build arguments and stages in a Dockerfile.
 import type { AppType } from '../model/apps/app.ts'
 
+/** Puts each instruction on one line. Drops comments and the bodies of here-documents. */
+export function toInstructionLines(text: string): string {
+  const lines = text
+    .split(/\r?\n/)
+    .filter((line) => !/^\s*(#|$)/.test(line))
+    .join('\n')
+    .replaceAll(/\\[ \t]*\n/g, ' ')
+    .split('\n')
+  const delimiters: string[] = []
+  const isInstruction = (line: string): boolean => {
+    if (delimiters.length > 0) {
+      if (line.trim() === delimiters[0]) delimiters.shift()
+      return false
+    }
+    for (const [, name = ''] of line.matchAll(/\s<<-?["']?([A-Za-z_]\w*)/g)) delimiters.push(name)
+    return true
+  }
+  return lines.filter(isInstruction).join('\n')
+}
+
 /** Returns the IDs used in `RUN --mount=type=secret`. */
 export const findBuildSecrets = (text: string): string[] => [
   ...new Set(
-    [...text.matchAll(/--mount=(\S*\btype=secret\b\S*)/g)].flatMap(([, options = '']) => {
+    [...toInstructionLines(text).matchAll(/--mount=(\S*\btype=secret\b\S*)/g)].flatMap(([, options = '']) => {
       const valueOf = (name: string): string | undefined =>
         options
           .split(',')
@@ -18,7 +38,7 @@ export const findBuildSecrets = (text: string): string[] => [
 /** Returns the ARG names of all stages. */
 export const findBuildArgs = (text: string): string[] => [
   ...new Set(
-    [...text.matchAll(/^[ \t]*ARG[ \t]+(.+)$/gim)].flatMap(([, rest = '']) =>
+    [...toInstructionLines(text).matchAll(/^[ \t]*ARG[ \t]+(.+)$/gim)].flatMap(([, rest = '']) =>
       [...rest.replaceAll(/"[^"]*"|'[^']*'/g, '').matchAll(/(?:^|\s)([A-Za-z_]\w*)(?![^\s=])/g)].map(
         ([, name = '']) => name,
       ),
@@ -28,9 +48,9 @@ export const findBuildArgs = (text: string): string[] => [
 
 /** Returns the stage names in order. An unnamed stage is an empty string. */
 export const findStages = (text: string): string[] =>
-  [...text.matchAll(/^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*\S+(?:[ \t]+AS[ \t]+(\S+))?/gim)].map(
-    ([, name = '']) => name,
-  )
+  [
+    ...toInstructionLines(text).matchAll(/^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*\S+(?:[ \t]+AS[ \t]+(\S+))?/gim),
+  ].map(([, name = '']) => name)
 
 /**
  * Chooses the Dockerfile stage to build. If the last stage is for development, looks for a production stage

@@ -1,5 +1,6 @@
 // Reads a Dockerfile's stages, to tell which image a build starts from and which files it copies.
 import { posix } from 'node:path'
+import { toInstructionLines } from '../../../shared/apps/parseDockerfile.ts'
 
 /** A `COPY`, an `ADD`, or a `RUN` that mounts the build context. */
 export interface DockerfileCopy {
@@ -138,22 +139,11 @@ const resolvePath = (workdir: string | null, path = ''): string | null =>
     ? null
     : posix.resolve(workdir ?? '/', path)
 
-/** Splits each instruction into words. Skips comments and the bodies of here-documents. */
-function listInstructions(text: string): string[][] {
-  const lines = text
-    .split(/\r?\n/)
-    .filter((line) => !/^\s*(#|$)/.test(line))
-    .join('\n')
-    .replaceAll(/\\[ \t]*\n/g, ' ')
+/** Splits each instruction into words. */
+const listInstructions = (text: string): string[][] =>
+  toInstructionLines(text)
     .split('\n')
-  const delimiters: string[] = []
-  return lines.flatMap((line) => {
-    if (delimiters.length > 0) {
-      if (line.trim() === delimiters[0]) delimiters.shift()
-      return []
-    }
-    for (const [, name = ''] of line.matchAll(/\s<<-?["']?([A-Za-z_]\w*)/g)) delimiters.push(name)
-    const words = line.replace(/\s\[\s*(".*")\s*\]\s*$/, ' $1').matchAll(/"([^"]*)",?|\S+/g)
-    return [[...words].map(([word, quoted]) => quoted ?? word)]
-  })
-}
+    .map((line) => {
+      const words = line.replace(/\s\[\s*(".*")\s*\]\s*$/, ' $1').matchAll(/"([^"]*)",?|\S+/g)
+      return [...words].map(([word, quoted]) => quoted ?? word)
+    })

@@ -1,6 +1,7 @@
 // Finds a build's Dockerfile and the images it depends on.
 import { AppError } from '../../../shared/errors.ts'
 import { readContextFile, type BuildContext } from './buildContext.ts'
+import { toInstructionLines } from '../../../shared/apps/parseDockerfile.ts'
 
 /** Throws AppError `input.invalid` if the file is not in the context. */
 export async function readDockerfile(context: BuildContext, path: string): Promise<string> {
@@ -27,7 +28,7 @@ export function findBaseImages(text: string, args: Readonly<Record<string, strin
       /\$\{?(\w+)(?::-([^}]*))?\}?/g,
       (_, name: string, fallback: string | undefined) => values.get(name) ?? fallback ?? '',
     )
-  for (const line of text.replaceAll(/\\\r?\n/g, ' ').split(/\r?\n/)) {
+  for (const line of toInstructionLines(text).split('\n')) {
     const arg = /^\s*ARG\s+(\w+)(?:=("?)(.*?)\2)?\s*$/i.exec(line)
     if (arg !== null) values.set(arg[1] ?? '', args[arg[1] ?? ''] ?? arg[3] ?? '')
     const from = /^\s*FROM\s+(?:--\S+\s+)*(\S+)(?:\s+AS\s+(\S+))?/i.exec(line)

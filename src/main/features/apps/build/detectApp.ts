@@ -15,6 +15,7 @@ import { ruby } from '../detectors/ruby.ts'
 import { pickHttpPort } from '../../../../shared/compose/projectDomains.ts'
 import { rust } from '../detectors/rust.ts'
 import { staticSite } from '../detectors/staticSite.ts'
+import { toInstructionLines } from '../../../../shared/apps/parseDockerfile.ts'
 
 export const composeNames = [
   'compose.yaml',
@@ -40,7 +41,9 @@ function findExposedPort(text: string): number | undefined {
 /** Guesses the port from the last stage's base image. */
 const guessPort = (text: string): number =>
   /^FROM\s.*\b(?:nginx|httpd|caddy|apache)\b(?!-unprivileged)/i.test(
-    text.match(/^FROM\s.*$/gim)?.at(-1) ?? '',
+    toInstructionLines(text)
+      .match(/^FROM\s.*$/gim)
+      ?.at(-1) ?? '',
   )
     ? 80
     : 8080
@@ -48,7 +51,7 @@ const guessPort = (text: string): number =>
 const dockerfile: Detect = async ({ read }, overrides) => {
   const text = await read('Dockerfile')
   if (text === null) return null
-  const exposed = findExposedPort(text)
+  const exposed = findExposedPort(toInstructionLines(text))
   return {
     title: 'Dockerfile',
     version: '',
