@@ -118,3 +118,33 @@ test('refuses another stack’s domain, and a port that another stack holds', as
   expect(await run(0, `up ${EMAIL}`, [web(undefined, '1.28')])).toContain('Traefik')
   await docker.getService('traefik').inspect()
 })
+
+const ownTraefik = 'proxy: { image: "traefik:v3.7", command: ["--providers.swarm=true"] }'
+const db = 'db: { image: "nginx:1.27", restart: always }'
+
+test('does not join a network on which another project has one of its names', async () => {
+  const { run } = await start(web(), db)
+  await run(0, 'up', [ownTraefik, db, web('')], 'api')
+  expect(await run(1, 'up --domain web=shop.test')).toMatch(/network api_default, “db” is api_db/)
+  // Both projects have a `web`, but a service does not call itself.
+  const renamed = [web(), db.replace('db:', 'shopdb:')]
+  expect(await run(0, 'up --domain web=shop.test', renamed)).toContain('Traefik’s network api_default')
+})
+
+test('a route stays with its Traefik, and a new route prefers the managed one', async () => {
+  const { run, docker } = await start(web())
+  const readNetwork = async (name: string): Promise<unknown> =>
+    (await docker.getService(name).inspect()).Spec.Labels['traefik.swarm.network']
+  await run(0, `up --domain web=shop.test ${EMAIL}`)
+  const managed = await readNetwork('shop_web')
+  const { Spec: traefik } = await docker.getService('traefik').inspect()
+  await docker.getService('traefik').remove()
+  await run(0, 'up', [ownTraefik], 'api')
+  await run(0, 'up --domain web=old.test', [web('expose: [80]')], 'old')
+  await docker.createService(traefik)
+
+  expect(await run(0, 'up')).toContain('No changes')
+  expect(await run(0, 'up', [web('expose: [80]')], 'old')).toContain('No changes')
+  await run(0, 'up --domain web=new.test', [web('expose: [80]')], 'new')
+  expect([await readNetwork('old_web'), await readNetwork('new_web')]).toEqual(['api_default', managed])
+})

@@ -198,7 +198,13 @@ export const switchApp = describeAction(
 
 /** Starts another version alongside the current one. The new version receives no traffic at first. */
 export const startCanary = describeAction(
-  z.object({ kind: z.literal('app.beside'), app: appName, image: z.string().min(1), acceptDataLoss }),
+  z.object({
+    kind: z.literal('app.beside'),
+    app: appName,
+    image: z.string().min(1),
+    acceptDataLoss,
+    acceptOutage,
+  }),
   {
     verb: () => 'Start another version of',
     labels: ({ app }) =>
@@ -237,6 +243,7 @@ export const finishCanary = describeAction(
     app: appName,
     keep: z.enum(['present', 'next']),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     checksSitesOf: ({ app }) => app,

@@ -5,7 +5,7 @@ import { passwordAs, defaultDatabaseName } from '../databases/databaseStateLabel
 import { imageReference } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, acceptOutage, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 import { volumeName } from './storage.ts'
 
@@ -55,6 +55,7 @@ export const addDatabase = describeAction(
       node: reference.optional(),
       ...accessFields,
       acceptDataLoss,
+      acceptOutage,
     })
     .superRefine(({ engine, image }, context) => {
       if (image !== undefined && majorOf(engine, image) === null)
@@ -76,6 +77,7 @@ export const attachDatabase = describeAction(
     app: appName,
     ...accessFields,
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     verb: () => 'Attach',
@@ -86,7 +88,7 @@ export const attachDatabase = describeAction(
 
 /** Removes the database's network and variables from its app. The database keeps running. */
 export const detachDatabase = describeAction(
-  z.object({ kind: z.literal('database.detach'), service: reference, acceptDataLoss }),
+  z.object({ kind: z.literal('database.detach'), service: reference, acceptDataLoss, acceptOutage }),
   {
     verb: () => 'Detach',
     labels: ({ service }) => onService(service, `Detaching ${service}`, 'detach from its app'),
@@ -101,6 +103,7 @@ export const removeDatabase = describeAction(
     /** Also deletes the volumes and the password. */
     withData: z.boolean().default(false),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     verb: () => 'Remove',

@@ -5,7 +5,7 @@ import { availability, type SwarmNode } from '../model/swarm/node.ts'
 import { labels } from '../services/serviceSpec.ts'
 import { defaultVerifyImage } from '../model/setup/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, acceptOutage, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 
 const onNode = labelsFor('node')
@@ -190,6 +190,7 @@ export const rebalance = describeAction(
     kind: z.literal('cluster.rebalance'),
     services: z.array(reference).min(1).max(500),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     repeats: true,

@@ -3,7 +3,13 @@ import { z } from 'zod'
 import { labels } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { type ActionLabels, acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import {
+  type ActionLabels,
+  acceptDataLoss,
+  acceptOutage,
+  describeAction,
+  labelsFor,
+} from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
 import { STACK_LABEL } from '../util/dockerLabels.ts'
@@ -41,6 +47,7 @@ const rotateFields = {
   /** Unless this is false, the stacks' saved files are changed to use the new version. */
   stackFile: z.boolean().optional(),
   acceptDataLoss,
+  acceptOutage,
 }
 const references = z.array(reference).min(1).max(500)
 

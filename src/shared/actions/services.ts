@@ -197,7 +197,7 @@ export const editService = describeAction(
 )
 
 export const restartService = describeAction(
-  z.object({ kind: z.literal('service.restart'), service: reference, acceptDataLoss }),
+  z.object({ kind: z.literal('service.restart'), service: reference, acceptDataLoss, acceptOutage }),
   {
     repeats: true,
     offers: [

@@ -5,7 +5,7 @@ import { containerPath, labels } from '../services/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { maskOptionValue, maskOptions } from '../storage/volumeOptions.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, acceptOutage, describeAction, labelsFor } from './describeAction.ts'
 import { noCopy } from '../services/serviceChange.ts'
 import { shareMove } from '../model/data/networkShare.ts'
 
@@ -284,6 +284,7 @@ export const mountVolume = describeAction(
     options: volumeOptions.default({}),
     stackFile,
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     isRollout: true,
@@ -322,6 +323,7 @@ export const unmountVolume = describeAction(
     target: containerPath,
     stackFile: z.boolean().optional(),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     resources: (action) => toStackResources('service', action.service),

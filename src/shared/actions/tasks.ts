@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { toStackResources } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, acceptOutage, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 
 export const replaceTask = describeAction(
@@ -10,6 +10,7 @@ export const replaceTask = describeAction(
     /** A task ID, or a name such as `shop_api.3` for the task running in that slot. */
     task: reference,
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     resources: ({ service }) => toStackResources('service', service),

@@ -80,6 +80,8 @@ export interface Proposal {
   readonly managesData?: boolean
   /** True if the action stops or starts a stack, and so maintains the labels of its services itself. */
   readonly managesStack?: boolean
+  /** True if the action creates missing host folders. */
+  readonly mayCreateFolders?: boolean
 }
 
 export interface PreflightPass {

@@ -38,6 +38,7 @@ type FindTools = Pick<ActionTools, 'nodeHost'>
 type ProxyClusterState = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 'nodes'>
 
 /**
+ * Prefers the Traefik that is on `currentNetwork`, so that a route stays with it, and then the managed one.
  * Returns null if no Traefik service has a Swarm or Docker provider.
  * Throws AppError `engine.failed` if Traefik's configuration file cannot be read.
  */
@@ -46,9 +47,15 @@ export async function findProxy(
   state: ProxyClusterState,
   tools: FindTools,
   signal: AbortSignal,
+  currentNetwork: string | null = null,
 ): Promise<Proxy | null> {
-  for (const service of state.services.values()) {
-    if (!isTraefik(service.image)) continue
+  const listNetworks = ({ networks }: Service) =>
+    networks.flatMap((id) => state.networks.get(id) ?? []).filter(({ ingress }) => !ingress)
+  const findCurrent = (service: Service) => listNetworks(service).find(({ name }) => name === currentNetwork)
+  const rank = (service: Service): number =>
+    (findCurrent(service) ? 2 : 0) + (readProxySettings(service.labels) ? 1 : 0)
+  const candidates = [...state.services.values()].filter(({ image }) => isTraefik(image))
+  for (const service of candidates.sort((a, b) => rank(b) - rank(a))) {
     // The service was removed after the snapshot was taken.
     const inspected = await orNull(readService(engine, service.id, signal))
     if (inspected === null) continue
@@ -61,9 +68,10 @@ export async function findProxy(
     const proxyConfig = parseProxyConfig(options, service.image)
     if (proxyConfig === null) continue
     // If Traefik's configuration names no network, use a network that the Traefik service is attached to.
-    const attachedNetwork = service.networks
-      .map((id) => state.networks.get(id))
-      .find((each) => each?.ingress === false)
+    // A stack's network may be private, so a network that no stack owns comes first.
+    const attached = listNetworks(service)
+    const attachedNetwork =
+      findCurrent(service) ?? attached.find(({ stack }) => stack === null) ?? attached[0]
     return {
       ...proxyConfig,
       network: proxyConfig.network || (attachedNetwork?.name ?? ''),

@@ -32,7 +32,7 @@ import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { createNetwork } from '../networks/index.ts'
 import { labelSecretOrConfig, postObject, readObject } from '../secrets/index.ts'
-import { createService } from '../services/index.ts'
+import { draftToSpec, toNewService, createService } from '../services/index.ts'
 import {
   attachStep,
   findApp,
@@ -158,6 +158,8 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
       `Remove the secret ${passwordSecretName(name)} to start with an empty database, or choose another name.`,
     )
   const draft = databaseDraft({ name, record, image, volume, node }, [...state.nodes.values()])
+  const service = toNewService(name, draftToSpec(draft, { image, platforms: null }, draft.networks))
+  await tools.preflight({ services: [{ ...service, lookup: null }], managesData: true }, context)
   const newNetwork =
     network === null
       ? networkAction.schema.parse({ kind: 'network.create', name, labels: { [networkLabel]: name } })

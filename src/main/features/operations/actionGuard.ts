@@ -81,7 +81,11 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     return {
       ...body,
       ...risks,
-      consequences: [...warnings, ...body.consequences, ...(dataRisks.length > 0 ? [] : pinNotices)],
+      consequences: [
+        ...warnings,
+        ...body.consequences.filter(({ text }) => !risks.outageRisks?.some((each) => each.text === text)),
+        ...(dataRisks.length > 0 ? [] : pinNotices),
+      ],
       ...(risks.outageRisks && { destructive: true }),
       // Hide the undo instructions in `note`, because an undo cannot recover the data.
       ...(dataRisks.length > 0 && { dataRisks, destructive: true, note: null }),

@@ -11,6 +11,18 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { MountedTask, PublishedPort } from '../services/index.ts'
 import type { Assessment, AssessmentDeps } from './assessDataLocation.ts'
 
+/** A running container that has published a port on its node. */
+export interface PortBinding {
+  readonly container: string
+  /** Null for a standalone container. */
+  readonly service: string | null
+  readonly project?: string | undefined
+  /** For example, `80/tcp`. */
+  readonly port: string
+}
+/** By node ID. */
+export type PortHolders = ReadonlyMap<string, readonly PortBinding[]>
+
 /** The sources of the facts that the checks need. */
 export interface PreflightContext
   extends Pick<AssessmentDeps, 'engine' | 'lastLocation' | 'readVolumes'>, Pick<ActionTools, 'nodeHost'> {
@@ -26,6 +38,8 @@ export interface PreflightContext
   readonly lookUpImage: (image: string) => Promise<ResolvedImage | null>
   /** The ports of the other services. Defaults to the ports in `state`. */
   readonly otherPorts?: readonly PublishedPort[]
+  /** Set if the caller has read the nodes' containers already. */
+  readonly portHolders?: PortHolders
   /** The networks that the change creates. */
   readonly newNetworks?: readonly AddressPool[]
   /** A Compose project that is taken down before the change. */
@@ -37,6 +51,7 @@ export interface Facts extends PreflightContext {
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly managesData: boolean
   readonly managesStack: boolean
+  readonly mayCreateFolders: boolean
   readonly removedIds: ReadonlySet<string>
   readonly projectServices: readonly ProjectService[]
   readonly assessments: readonly Assessment[]
@@ -86,6 +101,10 @@ export const asDataLoss = (problem: Problem, risk: Partial<DataRisk> = {}): Prob
     risk: { service: problem.item ?? '', volumes: [], text: problem.message, detail: problem.hint, ...risk },
   },
 })
+
+/** False for a change to a node, and for a move or a restore. These place the tasks themselves. */
+export const staysInPlace = ({ managesData, nodes, state }: Facts): boolean =>
+  !managesData && nodes === state.nodes
 
 /** Creates a check that examines each service separately. */
 export const forEachService =

@@ -15,8 +15,9 @@ import {
   toPlaceable,
 } from '../services/index.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
-import { forEachService, warning } from './check.ts'
+import { forEachService, staysInPlace, warning } from './check.ts'
 import { comparePlatforms } from '../../../shared/swarm/platforms.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
 
 export const checkPlacement = forEachService(async (service, facts) => {
   const { name, after, restarts } = service
@@ -26,16 +27,20 @@ export const checkPlacement = forEachService(async (service, facts) => {
   if (problem === undefined) return null
   const mismatch = describePlatformMismatch(service, nodes)
   const cause = mismatch ?? describeMissingPlugin(service, nodes)
-  if (cause === null) return problem
-  const replacesTasks =
+  const replacesTasks = async () =>
     restarts && replicaCount(after) !== 0 && (await facts.readRunningTasks(service)).length > 0
-  return {
-    ...problem,
-    ...cause,
-    harm: replacesTasks
-      ? { kind: 'outage', code: mismatch === null ? 'engine.conflict' : 'image.unresolved' }
-      : undefined,
+  if (cause !== null) {
+    const code = mismatch === null ? 'engine.conflict' : 'image.unresolved'
+    return { ...problem, ...cause, harm: (await replacesTasks()) ? { kind: 'outage', code } : undefined }
   }
+  // A constraint that matches no node is the usual way to stop a global service.
+  if (replicaCount(after) === null || !staysInPlace(facts) || !(await replacesTasks())) return problem
+  // A script may have labeled or activated a node since the cluster state was read.
+  const current = await listNodes(facts.engine, facts.signal)
+  if (findEligibleNodes(name, after, current).length > 0) return null
+  // The longer message also refuses a service that has this problem already, such as on a paused node.
+  const message = `${problem.message} Nothing would replace its running tasks.`
+  return { ...problem, message, harm: { kind: 'outage', code: 'engine.conflict' } }
 })
 
 /** For a service that no node can run. Returns null unless an image for another platform would fix that. */

@@ -71,7 +71,7 @@ export const checkRelayConflicts: Check = (services, { state, removedIds }) => {
   return services.flatMap(({ name, after }) =>
     publishedPorts(name, after).flatMap(({ port, host, address }) =>
       (held.get(port) ?? []).flatMap((other) => {
-        // A stack's plan compares the relay's ports with those of containers.
+        // `checkPortHolders` compares the relay's ports with those of containers.
         if (!host || other.address === undefined || (address ?? other.address) !== other.address) return []
         const { constraints = [] } = others.find((each) => each.name === other.service) ?? {}
         const nodes = findEligibleNodes(name, after, [...state.nodes.values()]).filter((node) =>

@@ -7,9 +7,18 @@ import { listStaleVolumes } from '../../core/state/health/shareFindings.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { listShareLocations, toMountFacts } from '../../core/state/records/mountsRecord.ts'
 import { mountsOf, summarizeSpec } from '../services/index.ts'
-import { asDataLoss, forEachService, warning, type Check, type Facts, type Problem } from './check.ts'
+import {
+  asDataLoss,
+  forEachService,
+  staysInPlace,
+  warning,
+  type Check,
+  type Facts,
+  type Problem,
+} from './check.ts'
 import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
 const startsAgain = ({ before, after }: ProposedService): boolean =>
   before !== null && isStoppedSpec(before) && !isStoppedSpec(after)
@@ -87,7 +96,8 @@ export const checkUnfinishedRelocation = forEachService((service) => {
 })
 
 export const checkStaleMount = forEachService(
-  ({ id, name, after, restarts, replacedVolumes = [] }, { state, isUnattended }) => {
+  ({ id, name, after, restarts, replacedVolumes = [] }, facts) => {
+    const { state, isUnattended } = facts
     const service = state.services.get(id ?? '')
     if (service === undefined || !restarts || isStoppedSpec(after)) return null
     // Docker leaks the mount when it fails to populate the volume, which it skips with nocopy.
@@ -104,6 +114,16 @@ export const checkStaleMount = forEachService(
       `The new tasks of ${name} will fail, because the mount of ${formatList(stale)} is stale.`,
       'Remount the volume first. Otherwise, you will have to restart Docker on the node.',
     )
-    return isUnattended ? { ...problem, harm: { kind: 'outage', code: 'volume.mountFailed' } } : problem
+    // The mount may work on another node.
+    const isCertain =
+      staysInPlace(facts) &&
+      !facts.managesStack &&
+      isSamePlacement(service.constraints, summarizeSpec(after).constraints)
+    return isUnattended || isCertain
+      ? { ...problem, harm: { kind: 'outage', code: 'volume.mountFailed' } }
+      : problem
   },
 )
+
+const isSamePlacement = (...both: (readonly string[])[]): boolean =>
+  new Set(both.map((constraints) => constraints.filter((each) => !isImageConstraint(each)).join())).size === 1

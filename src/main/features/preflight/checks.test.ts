@@ -7,6 +7,7 @@ import { sampleService, sampleState, sampleTask } from '../../../testing/state/s
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 
 const node = sampleNode({ id: 'n1', hostname: 'node1', engineVersion: '28.5.1' })
 const specOf = (container: object = {}, rest: object = {}) => ({
@@ -153,18 +154,25 @@ it.each([
 })
 
 it.each([
-  [false, undefined],
-  [true, 'outage'],
-])('reports a restart on a stale mount (unattended: %s)', async (isUnattended, harm) => {
-  const spec = specOf({ Mounts: [{ Type: 'volume', Source: 'files', Target: '/files' }] })
+  ['a user', {}, 'outage'],
+  ['a move or restore', { managesData: true }, undefined],
+  ['a rule’s backup', { managesData: true, isUnattended: true }, 'outage'],
+])('reports a restart on a stale mount by %s', async (_, options, harm) => {
+  const { managesData, isUnattended } = { managesData: false, isUnattended: false, ...options }
+  const VolumeOptions = {
+    DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/files', o: 'addr=127.0.0.1' } },
+  }
+  const spec = specOf({ Mounts: [{ Type: 'volume', Source: 'files', Target: '/files', VolumeOptions }] })
+  const fake = await fakeEngine(() => ({ body: [] }))
+  onTestFinished(fake.close)
   const data = { written: ['files'], localVolumes: ['files'], hostPaths: [] }
   const service = { ...sampleService({ data }), reason: { plain: '', engine: null, staleVolume: 'files' } }
   const { problems } = await checkProposal(
     {
       services: [{ id: service.id, name: 'web', before: spec, after: spec, restarts: true }],
-      managesData: true,
+      managesData,
     },
-    { state: sampleState({ nodes: [node], services: [service] }), isUnattended },
+    { state: sampleState({ nodes: [node], services: [service] }), isUnattended, engine: fake.engine },
   )
   expect(problems.map((each) => [each.code, each.harm?.kind])).toEqual([['plan.shareStale', harm]])
 })
@@ -178,4 +186,32 @@ it.each([
   const nodes = new Map([[node.id, { ...node, engineVersion }]])
   const warnings = await warningsFor(specOf({ Image, Args: [`--providers.${provider}=true`] }), { nodes })
   expect(warnings.join().includes('plan.traefikTooOld')).toBe(warns)
+})
+
+it('warns in a preview that a new service would take a container’s port', async () => {
+  const container = {
+    Id: 'c1',
+    Names: ['/nginx'],
+    Image: 'nginx',
+    State: 'running',
+    Ports: ['0.0.0.0', '::'].map((IP) => ({ IP, PublicPort: 8080, PrivatePort: 80, Type: 'tcp' })),
+  }
+  const fake = await fakeEngine(() => ({ body: [container] }))
+  onTestFinished(fake.close)
+  const check = async (PublishedPort: number) => {
+    const after = specOf({}, { EndpointSpec: { Ports: [{ PublishedPort, TargetPort: 80 }] } })
+    const { problems } = await checkProposal(
+      { services: [{ id: null, name: 'web', before: null, after, restarts: false, lookup: null }] },
+      {
+        state: sampleState({ nodes: [node] }),
+        isPreview: true,
+        nodeHost: async () => fakeHost({ engine: fake.engine }),
+      },
+    )
+    return problems.map(({ message }) => message)
+  }
+  expect(await check(8080)).toEqual([
+    expect.stringContaining('Port 8080/tcp on node1 is taken by the container nginx'),
+  ])
+  expect(await check(8081)).toEqual([])
 })

@@ -26,6 +26,10 @@ import { checkStoppedStack } from './checkStoppedStack.ts'
 import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
 import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
 import { checkWindowsPaths } from './checkWindowsPaths.ts'
+import { checkDomainOwners, checkProxyNetwork } from './checkDomains.ts'
+import { checkExistingData } from './checkExistingData.ts'
+import { checkHostPaths } from './checkHostPaths.ts'
+import { checkPortHolders } from './checkPortHolders.ts'
 
 export const CHECKS: readonly Check[] = [
   checkStoppedStack,
@@ -39,16 +43,21 @@ export const CHECKS: readonly Check[] = [
   checkUnfilledVolumes,
   checkDataLocation,
   checkUnmountedData,
+  checkExistingData,
   checkRolledBackPin,
   checkShareLocation,
   checkUnfinishedRelocation,
   checkStaleMount,
   checkWindowsPaths,
+  checkHostPaths,
   checkImage,
   checkStaleDigest,
   checkRoutes,
+  checkDomainOwners,
+  checkProxyNetwork,
   checkTraefikVersion,
   checkPortConflicts,
+  checkPortHolders,
   checkRelayConflicts,
   checkRelayInVm,
   checkFirewall,

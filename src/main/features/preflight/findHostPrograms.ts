@@ -1,5 +1,5 @@
 // Finds the programs whose ports the routing mesh would take over. The ports that containers publish are left to
-// the stack plan's `findPortsInUse`.
+// `checkPortHolders`.
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
 import type { PreflightContext } from './check.ts'

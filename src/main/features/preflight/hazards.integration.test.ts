@@ -109,6 +109,14 @@ const hazards: readonly Hazard[] = [
     error: { code: 'engine.conflict', message: /mounts the Windows path/ },
   },
   {
+    name: 'a reservation that fits no node',
+    stack: 'huge',
+    service: { image: 'nginx:1.27' },
+    harmful: { deploy: { resources: { reservations: { memory: '900G' } } } },
+    changes: [{ field: 'reservations.memoryBytes', to: 900 * 2 ** 30 }],
+    error: { code: 'engine.conflict', message: /No node can run huge_app.*replace its running tasks/ },
+  },
+  {
     name: 'two replicas on one database folder',
     stack: 'replicas',
     service: postgres,
@@ -458,6 +466,82 @@ describe('an unpinned service with a host folder', () => {
     ['read-only', 'readonly', '/srv/up:/data:ro'],
   ])('moves freely if the folder is %s', async (_, stack, volume) => {
     expect(await previewAll(stack, volume)).toEqual([[], [], [], []])
+  })
+})
+
+describe('a service that would stay down or start without its data', () => {
+  const textOf = (app: object, others = {}) =>
+    JSON.stringify({ services: { app: { image: 'nginx:1.27', ...app }, ...others }, volumes: { data: {} } })
+  const on = (hostname: string, more = {}) => ({
+    deploy: { placement: { constraints: [`node.hostname==${hostname}`] }, ...more },
+  })
+
+  it('is refused if a removed stack returns on another node, until it uses the node with its volume', async () => {
+    const withData = (hostname: string) => ({ volumes: ['data:/data'], ...on(hostname) })
+    await runToSuccess(demo, await deployOf('again', textOf(withData('demo-node1'))))
+    const second = { second: { image: 'nginx:1.27', ...withData('demo-node3') } }
+    // A second member of a cluster has its own volume.
+    expect((await plan('again', textOf(withData('demo-node1'), second))).dataRisks).toBeUndefined()
+    await runToSuccess(demo, { kind: 'stack.remove', stack: 'again' })
+    const error = {
+      code: 'data.atRisk',
+      message: expect.stringContaining('without the existing data in again_data on demo-node1'),
+    }
+    await expect(demo.run(await deployOf('again', textOf(withData('demo-node3'))))).rejects.toMatchObject(
+      error,
+    )
+    const draft = {
+      name: 'single',
+      image: 'nginx:1.27',
+      mode: { kind: 'replicated', replicas: 1 },
+      constraints: ['node.hostname==demo-node3'],
+      mounts: [{ type: 'volume', source: 'again_data', target: '/data' }],
+    }
+    await expect(run({ kind: 'service.create', draft }, false)).rejects.toMatchObject(error)
+    await runToSuccess(demo, await deployOf('again', textOf(withData('demo-node1'))))
+  })
+
+  it('is refused on a paused node, until the node is active again', async () => {
+    await runToSuccess(demo, await deployOf('paused', textOf(on('demo-node1'))))
+    const restart = { kind: 'service.restart', service: 'paused_app' } as const
+    await runToSuccess(demo, { kind: 'node.availability', node: 'demo-node1', availability: 'pause' })
+    await expect(demo.run(restart)).rejects.toThrow('No node can run paused_app')
+    // A deploy that does not restart it is harmless.
+    await runToSuccess(demo, await deployOf('paused', textOf(on('demo-node1'))))
+    await runToSuccess(demo, { kind: 'node.availability', node: 'demo-node1', availability: 'active' })
+    await runToSuccess(demo, restart)
+  })
+
+  it('only warns about a new service, or a global one that a constraint turns off', async () => {
+    await runToSuccess(demo, await deployOf('agent', textOf({ deploy: { mode: 'global' } })))
+    const others = { later: { image: 'nginx:1.27', ...on('none') } }
+    const { findings, outageRisks } = await plan('agent', textOf(on('none', { mode: 'global' }), others))
+    expect(findings.filter(({ code }) => code === 'plan.noNodeFits')).toHaveLength(2)
+    expect(outageRisks).toBeUndefined()
+  })
+})
+
+describe('an app', () => {
+  it('is refused before its build if it would publish the SSH port', async () => {
+    await expect(run({ ...(await deployAppOf('git')), publishedPort: 22 }, false)).rejects.toThrow(
+      'Port 22 is the SSH port',
+    )
+  })
+
+  it('cannot take another app’s domain, until that app gives it up', async () => {
+    const deploy = async (app: string, domain: string) =>
+      actionSchema.parse({ ...(await deployAppOf(app)), domain })
+    const address = (domains: string[], path = '') => ({ domains, path, user: '', headers: {} })
+    await runToSuccess(demo, await deploy('blog', 'blog.test'))
+    const message = 'blog already has the domain blog.test'
+    await expect(demo.run(await deploy('news', 'blog.test'))).rejects.toThrow(message)
+    await runToSuccess(demo, await deploy('news', 'news.test'))
+    await expect(demo.run(await deploy('news', 'blog.test'))).rejects.toThrow(message)
+    const settings = { kind: 'app.settings', app: 'news', address: address(['blog.test']) } as const
+    await expect(demo.run(settings)).rejects.toThrow(message)
+    await runToSuccess(demo, { ...settings, address: address(['blog.test'], '/news') })
+    await runToSuccess(demo, { ...settings, app: 'blog', address: address([]) })
+    await runToSuccess(demo, settings)
   })
 })
 

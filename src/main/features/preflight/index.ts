@@ -1,6 +1,6 @@
 // The checks that run before any service changes.
 export { getStorageFingerprint } from './assessDataLocation.ts'
-export type { PreflightContext, Problem } from './check.ts'
+export type { PortBinding, PreflightContext, Problem } from './check.ts'
 export { CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
 export { checkSshPorts } from './checkSshPorts.ts'
 export { assertNotStopped } from './checkStoppedStack.ts'
@@ -10,3 +10,4 @@ export { findDataNodes } from './findDataNodes.ts'
 export { hasWrittenFiles } from './findAnonymousData.ts'
 export { assertAccepted, dataAtRiskError, listRisks, toPlanFindings } from './refusal.ts'
 export { createPreflightContext, runPreflight, type PreflightResult } from './runPreflight.ts'
+export { CONVERT_HINT } from './checkPortHolders.ts'

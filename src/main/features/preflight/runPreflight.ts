@@ -30,6 +30,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     ...location,
     managesData: proposal.managesData === true,
     managesStack: proposal.managesStack === true,
+    mayCreateFolders: proposal.mayCreateFolders === true,
     removedIds: new Set(proposal.removedIds),
     projectServices: proposal.projectServices ?? [],
     readRunningTasks: createTaskReader(context),

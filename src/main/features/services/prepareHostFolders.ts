@@ -47,7 +47,8 @@ export async function prepareHostFolders(
   const { tools, signal } = context
   const { folders, findings } = await plan(service, context)
   // A refused change must leave no folder behind.
-  if (folders.length > 0) await tools.preflight({ services: [{ ...service, lookup: null }] }, context)
+  if (folders.length > 0)
+    await tools.preflight({ services: [{ ...service, lookup: null }], mayCreateFolders: true }, context)
   for (const folder of folders) await tools.createMountFolder(folder, signal)
   return findings.flatMap(({ severity, message, hint }) => (severity === 'note' ? [] : `${message} ${hint}`))
 }

@@ -14,6 +14,7 @@ import { forceUpdate, restartStuckUpdate, switchesToStopFirst } from './stuckUpd
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { hasOutdatedPlacement } from './outdatedPlacement.ts'
 import { toSpecChange } from './proposals.ts'
+import { mayCreateHostFolders } from '../../core/actions/newHostFolder.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
 
@@ -81,7 +82,10 @@ export async function updateServiceAndStackFile(
   const buildRequest = (spec: RawSpec): RawSpec =>
     forcesUpdate ? forceUpdate(spec, buildSpec(spec)) : restartStuckUpdate(spec, buildSpec(spec), tasks)
   const proposed = { ...toSpecChange(service, buildRequest(service.Spec)), lookup: image?.resolved }
-  await context.tools.preflight({ services: [proposed] }, context)
+  await context.tools.preflight(
+    { services: [proposed], mayCreateFolders: createsFolders(action, context) },
+    context,
+  )
   const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)
   await change.beforeUpdate?.(service.ID)
   const { before, warnings } = await updateServiceSpec(
@@ -107,6 +111,9 @@ export async function updateServiceAndStackFile(
   }
 }
 
+const createsFolders = ({ kind }: ChangeAction, { tools }: ActionContext): boolean =>
+  kind === 'service.edit' && mayCreateHostFolders(tools.caller)
+
 /** A deploy records the file's image in a label. If the label were outdated, the next deploy would not be empty. */
 function withImageLabel(before: RawSpec, after: RawSpec): RawSpec {
   const labels = after.Labels ?? {}
@@ -126,6 +133,9 @@ export const previewServiceAndStackFile = (
     const specs = [details.raw.Spec, apply(details.raw.Spec)] as const
     const body = preview(details)
     const after = restartStuckUpdate(...specs, details.tasks)
-    await context.tools.preflight({ services: [toSpecChange(details.raw, after)] }, context)
+    await context.tools.preflight(
+      { services: [toSpecChange(details.raw, after)], mayCreateFolders: createsFolders(action, context) },
+      context,
+    )
     return context.tools.stackFile.preview(context, action, specs, body)
   })

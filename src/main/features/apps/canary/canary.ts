@@ -37,6 +37,7 @@ import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { watchAppRollout, type NewVersion, type StartResult } from '../deploy/watchAppRollout.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
+import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
 
 /** How long to wait for Traefik to notice a label change. By default, Traefik polls every 15 seconds. */
 const TRAEFIK_REFRESH_MS = 20_000
@@ -67,10 +68,13 @@ export const canaryConflictError = (app: string): AppError =>
 
 export async function requireTraefik3(
   engine: Engine,
+  app: string,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<void> {
-  const proxy = await findProxy(engine, await tools.clusterState(signal), tools, signal)
+  const state = await tools.clusterState(signal)
+  const { labels = {} } = [...state.services.values()].find(({ name }) => name === app) ?? {}
+  const proxy = await findProxy(engine, state, tools, signal, getProxyNetwork(labels))
   if (proxy?.provider !== 'swarm')
     throw new AppError(
       'input.invalid',
@@ -157,7 +161,7 @@ export async function startCanary(
 ): Promise<AcceptedAction> {
   const { app, image } = action
   const { spec, id, version, record } = await findBuiltVersion(engine, app, image, signal)
-  await requireTraefik3(engine, tools, signal)
+  await requireTraefik3(engine, app, tools, signal)
   const applyVersion = (live: RawSpec): RawSpec => withVersion(live, app, version)
   createCanarySpec(spec, applyVersion(spec), { app, version, since: '', ...INITIAL_CANARY_STATE })
   const registryAuth = (await tools.logins(image)) ?? undefined
@@ -366,7 +370,7 @@ export const previewCanary = async (
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> => {
-  await requireTraefik3(engine, tools, signal)
+  await requireTraefik3(engine, app, tools, signal)
   return {
     ...previewDefaults,
     title: `Start this version as a canary?`,

@@ -61,7 +61,7 @@ export async function deployApp(
       ? await proxySetupStep(engine, action.proxy, tools, signal)
       : null
   const isCanary = existing !== undefined && (action.blueGreen ?? currentRecord?.blueGreen ?? false)
-  if (isCanary) await requireTraefik3(engine, tools, signal)
+  if (isCanary) await requireTraefik3(engine, app, tools, signal)
   const by = tools.caller.user
   const isResuming = shouldResumeDeploy(tools.appStore.builds(tools.connection.id, app), commit)
   const manual = action.automatic && !isResuming ? null : { skipped: findCommitToSkip(tools, app, commit) }

@@ -202,7 +202,7 @@ function getParentLabels(parent: string, services: readonly Service[]): Service[
   return service.labels
 }
 
-export const chooseBuilder = (
+const chooseBuilder = (
   { buildOn }: { readonly buildOn?: string | undefined },
   record: AppRecord | null,
   state: ClusterState,

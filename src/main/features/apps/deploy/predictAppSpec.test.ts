@@ -4,6 +4,7 @@ import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
 import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
 import { createPreflightContext, listRisks, runPreflight } from '../../preflight/index.ts'
 import { proposeAppChange } from './predictAppSpec.ts'
+import { stub } from '../../../../testing/stub.ts'
 
 it.each([
   ['node2', undefined],
@@ -25,7 +26,7 @@ it.each([
   const context = swarm.context({ nodeMetrics: () => [] })
   const proposal = await proposeAppChange(
     deploy.kind === 'app.deploy' ? deploy : expect.unreachable(),
-    context,
+    stub(context),
   )
   const { problems } = await runPreflight(proposal, await createPreflightContext(context))
   expect(listRisks(problems).outageRisks?.[0]?.text).toEqual(refusal)

@@ -2,19 +2,19 @@
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
-import { scaledTo } from '../../storage/index.ts'
-import { labelsOf, withVersion } from '../appSpec.ts'
+import { labelsOf, withVersion, type DeployApp } from '../appSpec.ts'
 import { findBuiltVersion, findService } from '../canary/canary.ts'
 import { canaryName, promoteCanarySpec } from '../canary/canarySpec.ts'
-import { planSettingsChange, type ChangeApp } from '../changeAppSettings.ts'
+import { planSettingsChange } from '../changeAppSettings.ts'
 import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
-import { toSpecChange } from '../../services/index.ts'
-import { chooseBuilder } from './planDeploy.ts'
-import { restrictToPlatform } from './serviceSpecForVersion.ts'
+import { toNewService, toSpecChange } from '../../services/index.ts'
+import { planDeploy } from './planDeploy.ts'
+import { applyVersion, restrictToPlatform } from './serviceSpecForVersion.ts'
 import { skipMountChecks } from '../appVolumes.ts'
 import { localImageName } from '../../../../shared/apps/localImages.ts'
+import type { AppTools } from '../appTools.ts'
 
 type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 
@@ -22,9 +22,19 @@ type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.sett
  * An action that starts a canary is treated as if it updated the app's main service, because the canary
  * mounts the same volumes and serves the same requests. A constraint on that service would not hold the canary.
  */
-export async function proposeAppChange(action: AppAction, context: ActionContext): Promise<Proposal> {
+export async function proposeAppChange(
+  action: AppAction,
+  context: ActionContext<AppTools>,
+): Promise<Proposal> {
   const service = await findService(context.engine, action.app, context.signal)
-  if (service === null) return {}
+  if (service === null) {
+    if (action.kind !== 'app.deploy') return {}
+    const created = toNewService(action.app, await predictDeploy(action, null, context))
+    return {
+      services: [{ ...created, lookup: null, buildsImage: true }],
+      managesData: action.preview !== undefined,
+    }
+  }
   const labels = labelsOf(service.Spec)
   const record = readAppRecord(labels)
   if (record === null) return {}
@@ -44,27 +54,37 @@ export async function proposeAppChange(action: AppAction, context: ActionContext
 async function predictAppSpec(
   action: AppAction,
   spec: RawSpec,
-  { engine, tools, signal }: ActionContext,
+  context: ActionContext<AppTools>,
 ): Promise<RawSpec> {
+  const { engine, tools, signal } = context
   const { app } = action
-  const applySettings = async (settings: ChangeApp): Promise<RawSpec> =>
-    (await planSettingsChange(engine, settings, skipMountChecks(tools), async () => '…', signal)).apply(spec)
-  if (action.kind === 'app.settings') return applySettings(action)
+  if (action.kind === 'app.deploy') return predictDeploy(action, spec, context)
+  if (action.kind === 'app.settings')
+    return (await planSettingsChange(engine, action, skipMountChecks(tools), async () => '…', signal)).apply(
+      spec,
+    )
   if (action.kind === 'app.settle') {
     const next = action.keep === 'next' ? await findService(engine, canaryName(app), signal) : null
     return next === null ? spec : promoteCanarySpec(spec, next.Spec, app)
   }
-  if (action.kind !== 'app.deploy')
-    return withVersion(spec, app, (await findBuiltVersion(engine, app, action.image, signal)).version)
-  const { volumes, replicas, commit } = action
-  const mounted = volumes === undefined ? spec : await applySettings({ kind: 'app.settings', app, volumes })
-  const { node } = chooseBuilder(
-    action,
-    readAppRecord(labelsOf(spec)),
-    await tools.clusterState(signal),
-    tools,
+  return withVersion(spec, app, (await findBuiltVersion(engine, app, action.image, signal)).version)
+}
+
+/** The image is not built yet. Assume that it will be available on every node with the build node's platform. */
+async function predictDeploy(
+  action: DeployApp,
+  current: RawSpec | null,
+  { engine, tools, signal }: ActionContext<AppTools>,
+): Promise<RawSpec> {
+  const plan = await planDeploy(engine, action, skipMountChecks(tools), signal)
+  const deployInfo = {
+    plan,
+    at: new Date().toISOString(),
+    by: '',
+    login: action.address?.password ? '…' : '',
+  }
+  return restrictToPlatform(
+    applyVersion({ image: 'not-built-yet' }, deployInfo, current).spec,
+    plan.builder.node,
   )
-  // The image is not built yet. Assume that it will be available on every node with the build node's platform.
-  const updated = restrictToPlatform(withVersion(mounted, app, { image: 'not-built-yet', commit }), node)
-  return replicas === undefined ? updated : scaledTo(updated, replicas)
 }

@@ -46,10 +46,12 @@ export async function resolveAppResources(
   signal: AbortSignal,
 ): Promise<AppResources> {
   const domain = address === undefined ? singleDomain : address.domains[0]
+  const service = [...state.services.values()].find(({ name }) => name === app)
+  const previousNetworkName = service === undefined ? null : getProxyNetwork(service.labels)
   const found = domain
-    ? await findProxy(engine, state, tools, signal)
+    ? await findProxy(engine, state, tools, signal, previousNetworkName)
     : renewsRoute === true && singleDomain === undefined && address === undefined
-      ? await findProxy(engine, state, tools, signal).catch(() => null)
+      ? await findProxy(engine, state, tools, signal, previousNetworkName).catch(() => null)
       : null
   const needsSetup = domain !== undefined && domain !== '' && found === null && proxySettings !== undefined
   const proxy = needsSetup ? getPlannedProxy(proxySettings) : found
@@ -69,8 +71,6 @@ export async function resolveAppResources(
       },
     )
   }
-  const service = [...state.services.values()].find(({ name }) => name === app)
-  const previousNetworkName = service === undefined ? null : getProxyNetwork(service.labels)
   const networkId = [...state.networks.values()].find(({ name }) => name === proxy?.network)?.id
   // A network that has not been created yet has no ID, but Docker also accepts its name.
   const network = networkId ?? (needsSetup ? (proxy?.network ?? null) : null)

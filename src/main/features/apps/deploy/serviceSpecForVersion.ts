@@ -23,7 +23,7 @@ export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
  * can change settings while the build runs.
  */
 export function buildAppRecord(
-  { image }: BuiltVersion,
+  { image }: Pick<BuiltVersion, 'image'>,
   { plan, at, by }: DeployInfo,
   previousRecord: AppRecord | null,
 ): AppRecord {
@@ -63,18 +63,28 @@ export function buildVersionSpec(
   deployInfo: DeployInfo,
   current: RawSpec | null,
 ): RawSpec {
-  const { plan, login } = deployInfo
-  const { action, resources, builder, otherNodes, registry } = plan
-  const settings = { ...action, login, labels: plan.labels }
+  const { action, resources, builder, otherNodes, registry } = deployInfo.plan
+  const { spec, record } = applyVersion(built, deployInfo, current)
+  if (built.shipped !== null)
+    assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
+  const restrictedSpec = registry === '' ? spec : restrictToPlatform(spec, builder.node)
+  return withHealthCheck(restrictedSpec, record, built.capabilities, resources.healthTiming)
+}
+
+/** The part of the spec that is known before the build. */
+export function applyVersion(
+  built: Pick<BuiltVersion, 'image'>,
+  deployInfo: DeployInfo,
+  current: RawSpec | null,
+) {
+  const { action, resources, labels } = deployInfo.plan
+  const settings = { ...action, login: deployInfo.login, labels }
   const record = buildAppRecord(built, deployInfo, current === null ? null : readAppRecord(labelsOf(current)))
   const spec =
     current === null
       ? createAppSpec(settings, record, resources)
       : updateAppSpec(current, settings, record, resources)
-  if (built.shipped !== null)
-    assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
-  const restrictedSpec = registry === '' ? spec : restrictToPlatform(spec, builder.node)
-  return withHealthCheck(restrictedSpec, record, built.capabilities, resources.healthTiming)
+  return { spec, record }
 }
 
 function assertSchedulable(

@@ -32,6 +32,7 @@ import {
   getSharedResources,
   type Environment,
 } from './inheritedSettings.ts'
+import { proposeAppChange } from '../deploy/predictAppSpec.ts'
 
 type CreatePreviewAction = ActionOf<'app.preview'>
 
@@ -262,5 +263,7 @@ export async function createPreview(
     healthCheck: record.healthCheck,
     autoDeploy: !mark.isFork,
   })
+  const context = { engine, tools, signal }
+  await tools.preflight(await proposeAppChange(deploy, context), context)
   return deployApp(engine, deploy, tools, signal)
 }

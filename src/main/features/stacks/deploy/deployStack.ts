@@ -146,7 +146,12 @@ export async function startDeploy(
   assertPlanIsCurrent(pendingPlan, live)
   const proposal = proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed)
   await tools.preflight(
-    { ...proposal, projectServices: pendingPlan.projectServices, replacedProject: replacement?.project },
+    {
+      ...proposal,
+      mayCreateFolders: plan.folders !== undefined,
+      projectServices: pendingPlan.projectServices,
+      replacedProject: replacement?.project,
+    },
     { engine, signal },
   )
   tools.stacks.plans.drop(plan.id)

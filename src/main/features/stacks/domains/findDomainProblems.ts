@@ -1,11 +1,8 @@
 // Checks the routes of a project's services, and describes the ones that change.
 import type { ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
-import { DOMAINS_LABEL } from '../../../../shared/compose/projectDomains.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { proxyPorts } from '../../../../shared/network/proxyService.ts'
-import { findRoutes, hostAndPath } from '../../../../shared/network/siteCheckUrls.ts'
+import { proxyNetwork, proxyPorts } from '../../../../shared/network/proxyService.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
 import { applyRoutes } from '../../../core/compose/projectRoutes.ts'
 import type { Planning } from '../plan/planningPhases.ts'
 
@@ -26,7 +23,7 @@ export const takesWebPort = (published: number | null | undefined): boolean =>
   proxyPorts.some((port) => port === published)
 
 export function findDomainProblems(
-  { file, state, request: { stack } }: Planning,
+  { file }: Planning,
   routes: ProjectRoutes,
   stored: ProjectRoutes,
 ): PlanFinding[] {
@@ -41,13 +38,6 @@ export function findDomainProblems(
         `Set the domain in the configuration of ${ownProxy.name}, or remove its published ports.`,
       ),
     ]
-  const replaced = new Set(file.services.map(({ name }) => scopedName(stack, name)))
-  const findOwner = (domain: string, key: string) =>
-    Object.keys(routes).find((other) => other !== key && routes[other]?.domains.includes(domain)) ??
-    [...state.services.values()]
-      .filter(({ name, labels }) => !(replaced.has(name) && DOMAINS_LABEL in labels))
-      .find((each) => findRoutes(each).some(({ url }) => hostAndPath(url).replace(/\/$/, '') === domain))
-      ?.name
   return file.services.flatMap(({ name, ports = [], deploy, networks }) => {
     const route = Object.hasOwn(routes, name) ? routes[name] : undefined
     if (route === undefined) return []
@@ -63,15 +53,15 @@ export function findDomainProblems(
         `The port of ${name} is unknown.`,
         `Add “expose” to ${name}, with the port that it listens on.`,
       )
-    for (const domain of added) {
-      const owner = findOwner(domain, name)
-      if (owner !== undefined)
-        return refuse(`${owner} already has the domain ${domain}.`, 'Remove it there first.')
-    }
     if (added.length === 0 && stored[name]?.port === port) return []
     const closed = ports.filter((each) => each.target === port && each.protocol !== 'udp')
     const closes = closed.length > 0 && stored[name]?.port !== port
     const message = `Traefik will route ${formatList(domains)} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.`
-    return domainFinding('note', message)
+    const isForeign = route.network !== '' && route.network !== proxyNetwork.name
+    return domainFinding(
+      'note',
+      message,
+      isForeign ? `${name} will be on Traefik’s network ${route.network}.` : '',
+    )
   })
 }

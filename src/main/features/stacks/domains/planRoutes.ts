@@ -1,6 +1,6 @@
 // Gives a project's services their routes through Traefik. Each plan takes the domains from the stack's last revision
 // and not from its files, so that a rollback, a new commit and another clone all keep them.
-import { portKey } from '../../../../shared/apps/appAddress.ts'
+import { getProxyNetwork, portKey } from '../../../../shared/apps/appAddress.ts'
 import { readProjectRecord, type ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
@@ -71,7 +71,8 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
   const hasNewDomain = services.some(({ name }) =>
     routes[name]?.domains.some((each) => !stored[name]?.domains.includes(each)),
   )
-  const { proxy, settings, problem } = await chooseProxy(planning, hasNewDomain)
+  const currentNetwork = Object.values(stored).find(({ network }) => network !== '')?.network ?? null
+  const { proxy, settings, problem } = await chooseProxy(planning, hasNewDomain, currentNetwork)
   for (const service of services) {
     const route = routes[service.name]
     if (route === undefined) continue
@@ -127,7 +128,9 @@ function readStoredRoutes(planning: Planning): ProjectRoutes | undefined {
 
 function readRunningRoute({ live, request }: Planning, key: string) {
   const name = scopedName(request.stack, key)
-  return readRoute(name, live.services.find((each) => each.name === name)?.spec.Labels ?? {})
+  const labels = live.services.find((each) => each.name === name)?.spec.Labels ?? {}
+  const route = readRoute(name, labels)
+  return route && { ...route, network: getProxyNetwork(labels) ?? '' }
 }
 
 /** Assigning a domain to one service removes it from the others. */
@@ -151,10 +154,13 @@ function mergeChanges(
 async function chooseProxy(
   { engine, state, request, nodeHost, signal }: Planning,
   hasNewDomain: boolean,
+  currentNetwork: string | null,
 ): Promise<{ proxy: Proxy | null; settings?: ProxySettings; problem?: PlanFinding }> {
-  const found = await findProxy(engine, state, { nodeHost }, signal).catch((error: unknown) => {
-    if (hasNewDomain || signal.aborted) throw error
-  })
+  const found = await findProxy(engine, state, { nodeHost }, signal, currentNetwork).catch(
+    (error: unknown) => {
+      if (hasNewDomain || signal.aborted) throw error
+    },
+  )
   if (found !== null) return { proxy: found ?? null }
   const { email } = request
   if (email === undefined) {

@@ -11,7 +11,6 @@ import { findOrderProblems } from '../startOrder/findOrderProblems.ts'
 import type { StackChanges } from './compareStack.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import { findNetworkConflicts } from './findNetworkConflicts.ts'
-import { findPortsInUse } from './findPortsInUse.ts'
 import { findRetriedServices } from './findRetriedServices.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 import { listProjectServices } from './listProjectServices.ts'
@@ -43,12 +42,13 @@ export async function checkChanges(
   })
   const replaced = new Set([...services, ...removed].map(({ name }) => name))
   const remaining = observed.live.services.filter(({ name }) => !replaced.has(name))
-  const checked = { ...proposal, projectServices }
+  const checked = { ...proposal, projectServices, mayCreateFolders: folders.length > 0 }
   const preflight = await runPreflight(checked, {
     ...context,
     // The deploy applies the stricter checks for rules.
     isUnattended: false,
     isPreview: options.isUnattended !== true,
+    portHolders: observed.inspection.holders,
     readVolumes: async () => observed.inspection.volumes,
     lookUpImage: async (image) =>
       (await lookUpImages(engine, [image], logins, signal, imageCache)).get(image) ?? null,
@@ -60,6 +60,12 @@ export async function checkChanges(
       ...services.flatMap(({ name, spec, live }) => getAssignedPorts(name, spec, live?.endpointPorts)),
     ],
   })
+  const isReported = ({ code, item, message, edit }: PlanFinding): boolean =>
+    preflight.problems.some(
+      (each) =>
+        each.message === message ||
+        (each.code === code && each.item === item && code === 'plan.storageNode' && !edit),
+    )
   return {
     ...listRisks(preflight.problems),
     folders,
@@ -72,8 +78,7 @@ export async function checkChanges(
     findings: [
       ...listFindings(changes, observed, preflight, options),
       ...(options.rollbackTarget ? [] : findLostEdits(items, observed.liveRevisions, options)),
-      ...options.findings,
-      ...folderFindings,
+      ...[...options.findings, ...folderFindings].filter((each) => !isReported(each)),
       ...findDowntime(services, observed),
       ...checks.findOrphanedServices(keptOrphans, options.prune),
     ],
@@ -89,7 +94,7 @@ const listLocalMounts = ({ source, listings = {} }: PlanOptions): string[] =>
 /** The plan shows the findings of one severity in this order. */
 function listFindings(
   { services, localBuilds, findings }: StackChanges,
-  { requests, live, stackServices, liveRevisions, state, nodes, inspection, ...observed }: ObservedSwarm,
+  { requests, live, liveRevisions, state, nodes, inspection, ...observed }: ObservedSwarm,
   { problems, existingProblems }: Awaited<ReturnType<typeof runPreflight>>,
   { stack, replacedProject, setsUpProxy }: PlanOptions,
 ): PlanFinding[] {
@@ -123,12 +128,6 @@ function listFindings(
     ...findOrderProblems(services),
     ...findings.migrations,
     ...findVirtualIpProblems(services, stack, state),
-    ...findPortsInUse({
-      desired: services,
-      stackServices: new Set(stackServices.map(({ name }) => name)),
-      nodes,
-      holders: inspection.holders,
-    }),
     ...checks.findSharedNames(services, stack, live),
     ...checks.findUncheckedBuilds(services, localBuilds),
     ...checks.findKeptCredentials(services),

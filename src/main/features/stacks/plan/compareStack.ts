@@ -60,7 +60,6 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
   const keptOrphans = orphans.filter((each) => !removed.includes(each))
   const volumes = planVolumes({
     stack,
-    findings: options.findings,
     desired: services,
     orphans: keptOrphans,
     live: stackServices,

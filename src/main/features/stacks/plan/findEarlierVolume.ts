@@ -9,7 +9,7 @@ import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
 import type { NodeInspection, StandaloneVolume } from './inspectNodes.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
-import { CONVERT_HINT } from './convertHint.ts'
+import { CONVERT_HINT } from '../../preflight/index.ts'
 
 export interface EarlierVolumeContext extends Pick<NodeInspection, 'standaloneVolumes'> {
   readonly stack: string

@@ -7,7 +7,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
-import { CONVERT_HINT } from './convertHint.ts'
+import { CONVERT_HINT } from '../../preflight/index.ts'
 import type { NodeInspection } from './inspectNodes.ts'
 import type { LiveNetwork } from './readLiveSwarm.ts'
 

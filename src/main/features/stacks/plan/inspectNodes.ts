@@ -22,6 +22,7 @@ import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import { parseLiveNetwork, type LiveNetwork } from './readLiveSwarm.ts'
 import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
+import type { PortBinding } from '../../preflight/index.ts'
 
 /** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
@@ -31,16 +32,6 @@ const PORTS_ONLY_TIMEOUT_MS = 1000
 const PATHS_TIMEOUT_MS = 8000
 const RETRY_TIMEOUT_MS = 60_000
 const CONCURRENCY = 8
-
-/** A running container that has published a port on its node. */
-export interface PortBinding {
-  readonly container: string
-  /** Null for a standalone container. */
-  readonly service: string | null
-  readonly project?: string | undefined
-  /** For example, `80/tcp`. */
-  readonly port: string
-}
 
 /** A volume that no stack created. */
 export interface StandaloneVolume {

@@ -205,22 +205,6 @@ describe('a volume declared in the files', () => {
     expect(findings.filter(({ code }) => code === 'plan.dataStays')).toHaveLength(count)
   })
 
-  it.each([
-    ['owned', { Labels: stackLabels }],
-    ['external', {}],
-  ])('causes one warning if a new service is pinned away from it: %s', (_, options) => {
-    const pinned = spec('shop_data', options, 'node.hostname == node2')
-    const warn = (on: string[], more: Partial<VolumePlanContext> = {}) =>
-      plan({ desired: [service(pinned)], nodeVolumes: volumeOn('shop_data', local, ...on), ...more }).findings
-    const findings = warn(['node1'])
-    expect(findings).toMatchObject([
-      { message: 'shop_web will start on node2 without the existing data in shop_data on node1.' },
-    ])
-    expect(warn(['node1'], { findings })).toEqual([])
-    expect(warn(['node1', 'node2'])).toEqual([])
-    expect(warn(['node1'], { desired: [service(pinned, live('shop_web', pinned))] })).toEqual([])
-  })
-
   it('is kept on a node that already has it', () => {
     const desired = [service(spec('shop_data', { Labels: stackLabels }))]
     const { items } = plan({ desired, nodeVolumes: volumeOn('shop_data', local, 'node2') })

@@ -20,8 +20,6 @@ import type { NodeInspection } from './inspectNodes.ts'
 import { findEarlierVolume, type EarlierVolumeContext } from './findEarlierVolume.ts'
 
 export interface VolumePlanContext extends Pick<NodeInspection, 'hostPaths'>, EarlierVolumeContext {
-  /** The findings that the plan already has. */
-  readonly findings?: readonly PlanFinding[] | undefined
   /** The stack's services that are not in the stack files but will not be pruned. */
   readonly orphans: readonly LiveService[]
   /** All current services of the stack. */
@@ -112,7 +110,7 @@ function findUnpinnedData(
   const [existing] = local
     .filter(({ source }) => !mounted.includes(source))
     .flatMap((mount) => {
-      // `checkConstraintsReachData` reports a volume that only excluded nodes have.
+      // The preflight reports a volume that only excluded nodes have.
       const candidates = isHostPath(mount.location) && !findNode(mount, 'data') ? nodes : eligible
       const hostnames = candidates
         .filter(({ id }) => findCopy(mount, id, found) === 'data')
@@ -149,7 +147,7 @@ interface PlannedVolume {
 }
 
 function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedVolume {
-  const { desired, nodeVolumes, nodes, findings = [] } = context
+  const { desired, nodeVolumes, nodes } = context
   const { name, asked, services } = volume
   const users = desired.filter((service) => services.includes(service.name))
   const eligible = new Set(
@@ -170,10 +168,6 @@ function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedV
     (uncheckedNodes.length === 0 || !isAlreadyMounted)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
   const share = asked === null ? existing.find(isShare) : undefined
-  const isLocal = kind === null ? existing.every((each) => kindOf(each) === 'local') : kind === 'local'
-  const isReported = findings.some(
-    ({ code, item }) => code === 'plan.storageNode' && services.includes(item ?? ''),
-  )
   const fields = isCreated
     ? Object.entries(asked).map(([option, after]) => ({
         name: option === 'driver' ? option : `driver_opts.${option}`,
@@ -195,13 +189,6 @@ function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedV
     findings: [
       ...findOptionMismatch(volume, locations),
       ...(isCreated && kind === 'local' ? findEarlierVolume(volume, context) : []),
-      ...(isLocal && !isAlreadyMounted && !isReported
-        ? checkConstraintsReachData(
-            volume,
-            existing,
-            nodes.filter(({ id }) => eligible.has(id)),
-          )
-        : []),
       ...(share === undefined
         ? []
         : findMissingShare(
@@ -218,26 +205,6 @@ function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedV
 }
 
 type VolumeLocation = PlanVolume['nodes'][number]
-
-/** Warns if constraints keep new services away from their volume, as when a removed stack is deployed again. */
-function checkConstraintsReachData(
-  { name, services }: DesiredVolume,
-  existing: readonly VolumeLocation[],
-  eligible: readonly SwarmNode[],
-): PlanFinding[] {
-  const [from, to] = [existing.map(({ hostname }) => hostname), eligible.map(({ hostname }) => hostname)]
-  if (from.length === 0 || to.length === 0 || to.some((hostname) => from.includes(hostname))) return []
-  return [
-    {
-      severity: 'warning',
-      code: 'plan.storageNode',
-      message: `${formatList(services)} will start on ${formatList(to)} without the existing data in ${name} on ${formatList(from)}.`,
-      hint: `To use that data, change the constraints to node.hostname == ${from[0]}.`,
-      item: services[0] ?? null,
-      place: null,
-    },
-  ]
-}
 
 /** Returns the volume's state on each node that has the volume or can run a service that mounts it. */
 function findLocations(

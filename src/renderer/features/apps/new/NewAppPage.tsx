@@ -48,6 +48,7 @@ import { RepositoryPanel } from './RepositoryPanel.tsx'
 import { RuntimePanel } from './RuntimePanel.tsx'
 import { useRepository, type RepositoryInspection } from './useRepository.ts'
 import { DomainPanel } from './DomainPanel.tsx'
+import { RiskNotice, useRiskConsent } from '../../actions/RiskNotice.tsx'
 
 export interface AppDraft {
   readonly source: AppSource
@@ -144,6 +145,7 @@ export function NewAppPage() {
 
   const [debouncedAction] = useDebouncedValue(action, 250)
   const { preview, isCurrent, error } = useDeployPreview(connection.id, debouncedAction, secretNames)
+  const consent = useRiskConsent(error === null ? preview : null, null)
   /** Opens the new app's page. Not called if the user has already left this page. */
   const showApp = () => void navigate(address.app(connection.id, name))
   const disabledReason = !repository.isCurrent
@@ -156,9 +158,11 @@ export function NewAppPage() {
         ? error.message
         : !isPlanned || action === null || debouncedAction !== action || !isCurrent
           ? 'Planning the deploy'
-          : null
+          : consent.isMissing
+            ? 'Resolve or accept the risk first'
+            : null
   const { warnings } = splitConsequences((error === null && preview?.consequences) || [])
-  const isFailing = warnings[0]?.tone === 'bad'
+  const isFailing = warnings[0]?.tone === 'bad' || consent.risks.length > 0
   const createError = create.error === null ? null : errorData(create.error)
   return (
     <DetailPage
@@ -220,6 +224,7 @@ export function NewAppPage() {
       </div>
       <footer className={classes.footer}>
         <div className={classes.warnings}>
+          <RiskNotice connectionId={connection.id} consent={consent} />
           <ConsequenceList label="Warnings" items={warnings} />
         </div>
         {createError !== null && <ErrorNotice title={`${name} was not created.`} error={createError} />}
@@ -258,7 +263,7 @@ export function NewAppPage() {
               size="md"
               loading={isCreating}
               {...(isFailing && { color: 'red' })}
-              onClick={() => action !== null && create.mutate(action, { onSuccess: showApp })}
+              onClick={() => action !== null && create.mutate(consent.apply(action), { onSuccess: showApp })}
             >
               {`Create ${name || 'app'}${isFailing ? ' anyway' : ''}`}
             </Button>

@@ -1,0 +1,95 @@
+// Checks the routes that Swarmdeck writes for apps and projects. Other Traefik labels may share a domain on purpose.
+import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
+import { readAppRecord, readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
+import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { findRoutes, hostAndPath } from '../../../shared/network/siteCheckUrls.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import type { ProposedService } from '../../core/actions/proposal.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { replicaCount } from '../services/index.ts'
+import { warning, type Check, type Facts, type Problem } from './check.ts'
+
+type Labels = Service['labels']
+
+const hasGeneratedRoute = (labels: Labels): boolean =>
+  labels['traefik.enable'] === 'true' && (DOMAINS_LABEL in labels || readAppRecord(labels) !== null)
+
+const listAddresses = (labels: Labels): string[] =>
+  findRoutes({ name: '', labels }).flatMap(({ url, isConditional }) =>
+    isConditional ? [] : hostAndPath(url).replace(/\/$/, ''),
+  )
+
+/** All services as they will be after the change. */
+function listServicesAfter(services: readonly ProposedService[], { state, removedIds }: Facts): Service[] {
+  const names = new Set(services.map(({ name }) => name))
+  return [
+    ...[...state.services.values()].filter(({ id, name }) => !removedIds.has(id) && !names.has(name)),
+    ...services.map(({ name, after }) => ({
+      ...normalizeService({ ID: name, Version: { Index: 0 }, Spec: { ...after, Name: name } }),
+      desired: replicaCount(after) ?? 1,
+    })),
+  ]
+}
+
+export const checkDomainOwners: Check = (services, facts) =>
+  services.flatMap(({ name, before, after: { Labels } }): Problem | [] => {
+    const labels = Labels ?? {}
+    const current = listAddresses(before?.Labels ?? {})
+    const added = listAddresses(labels).filter((each) => !current.includes(each))
+    if (added.length === 0 || readCanaryRecord(labels) !== null) return []
+    const isGenerated = hasGeneratedRoute(labels)
+    for (const owner of listServicesAfter(services, facts)) {
+      if (owner.name === name || readCanaryRecord(owner.labels) !== null) continue
+      if (!isGenerated && !hasGeneratedRoute(owner.labels)) continue
+      const domain = listAddresses(owner.labels).find((each) => added.includes(each))
+      if (domain === undefined) continue
+      const problem = warning(
+        'plan.domain',
+        name,
+        `${owner.name} already has the domain ${domain}.`,
+        'Remove it there first.',
+      )
+      if (DOMAINS_LABEL in labels) return { ...problem, severity: 'error' }
+      return isGenerated && owner.desired > 0
+        ? { ...problem, harm: { kind: 'outage', code: 'engine.conflict' } }
+        : problem
+    }
+    return []
+  })
+
+/** Docker answers a name from the first of a task's networks that has it, so Traefik's network can hide a service. */
+export const checkProxyNetwork: Check = (services, facts) =>
+  services.flatMap(({ name, before, after: { Labels } }): Problem | [] => {
+    const network = getProxyNetwork(Labels ?? {})
+    if (network === null || !hasGeneratedRoute(Labels ?? {})) return []
+    const all = listServicesAfter(services, facts)
+    const toName = (target: string): string => facts.state.networks.get(target)?.name ?? target
+    const listNames = (service: Service, on: readonly string[]): string[] =>
+      service.name === name
+        ? []
+        : service.networks.flatMap((id) =>
+            on.includes(toName(id)) ? [service.name, ...(service.aliases[id] ?? [])] : [],
+          )
+    const own = (all.find((each) => each.name === name)?.networks ?? [])
+      .map(toName)
+      .filter((each) => each !== network)
+    const neighbors = all.filter((each) => listNames(each, own).length > 0)
+    const ownNames = new Set(neighbors.flatMap((each) => listNames(each, own)))
+    const strangers = all
+      .filter((each) => !neighbors.includes(each))
+      .flatMap((each) =>
+        listNames(each, [network]).flatMap((alias) =>
+          ownNames.has(alias) ? `“${alias}” is ${each.name}` : [],
+        ),
+      )
+    if (strangers.length === 0) return []
+    const problem = warning(
+      'plan.sharedName',
+      name,
+      `${name} could reach the wrong service: on Traefik’s network ${network}, ${formatList(strangers)}.`,
+      'Rename one of the services, or give Traefik a network of its own. Then add the domain again.',
+    )
+    const wasJoined = before?.TaskTemplate?.Networks?.some(({ Target }) => toName(Target ?? '') === network)
+    return wasJoined ? problem : { ...problem, harm: { kind: 'outage', code: 'engine.conflict' } }
+  })
