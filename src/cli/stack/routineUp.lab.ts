@@ -130,6 +130,20 @@ describe.skipIf(!canStartLab)('a deployed project', { timeout: 300_000 }, () => 
     for (const stack of ['site', 'plain']) await expectExit(0, `down -p ${stack}`)
   })
 
+  test('needs no copy on a node that does not get its built image', async () => {
+    const { inPipeline } = create('built', {
+      'compose.yaml': `services:
+  web: { build: app, restart: always, stop_grace_period: 1s, deploy: { endpoint_mode: dnsrr }, volumes: ["./html:/www:ro"] }`,
+      'app/Dockerfile': `FROM ${REGISTRY}/web:1.0`,
+      ...pages('one'),
+    })
+    await inPipeline(0, 'up')
+    expect(
+      await lab.exec('node1', 'sh', '-c', 'docker exec $(docker ps -q -f name=built_web) cat /www/1.html'),
+    ).toBe('one')
+    await inPipeline(0, 'down')
+  })
+
   test('gets a mounted file that is emptied or grows', async () => {
     const mounts = 'volumes: ["./deny.conf:/etc/deny.conf:ro", "./empty.conf:/www/index.html:ro"]'
     const { expectExit, write, inWeb } = create('files', {
