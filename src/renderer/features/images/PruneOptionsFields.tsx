@@ -72,8 +72,8 @@ export function PruneOptionsFields({ value, found, isRule, onChange }: PruneOpti
       </div>
       <div className={classes.keep}>
         <span>
-          Always kept: {isRule && !value.volumes && 'volumes, '}the current and previous version of each
-          service, and anything used in the last
+          Always kept: {isRule && !value.volumes && 'volumes, '}the images that services run or can roll back
+          to, and anything used in the last
         </span>
         <NumberInput
           aria-label="Hours"
