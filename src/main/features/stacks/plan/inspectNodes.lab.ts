@@ -38,7 +38,7 @@ async function connect(user: 'root' | 'ops') {
     (await stack(name).plan(toSource(options))).findings
       .filter(({ code }) => code !== 'plan.noMesh')
       .map(({ severity, message }) => `${severity}: ${message}`)
-  return { stack, plan }
+  return { app, stack, plan }
 }
 
 describe.skipIf(!canStartLab)('a plan for a node with other workloads', () => {
@@ -92,5 +92,33 @@ describe.skipIf(!canStartLab)('a plan for a node with other workloads', () => {
         'kept',
       ),
     )
+  })
+
+  it('refuses to stop a service for a missing file or label, until it exists', async () => {
+    const { app } = await connect('root')
+    await shell(
+      'node1',
+      `docker service create -q --name docs --stop-grace-period 1s --constraint node.hostname==node2 ${IMAGE}`,
+    )
+    const mounts = [{ type: 'bind', source: '/srv/docs.conf', target: '/docs.conf', readOnly: true } as const]
+    for (const [change, message, node, remedy] of [
+      [
+        { field: 'mounts', to: mounts },
+        'does not exist on node2',
+        'node2',
+        'mkdir -p /srv; touch /srv/docs.conf',
+      ],
+      [
+        { field: 'constraints', to: ['node.labels.docs==1'] as string[] },
+        'No node can run docs',
+        'node1',
+        'docker node update --label-add docs=1 node2',
+      ],
+    ] as const) {
+      const edit = () => app.runToEnd({ kind: 'service.edit', service: 'docs', changes: [change] })
+      await expect(edit()).rejects.toThrow(message)
+      await shell(node, remedy)
+      expect(await edit()).toMatchObject({ state: 'converged' })
+    }
   })
 })

@@ -19,6 +19,8 @@ import { validateAction } from '../../actions/validateAction.ts'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './Previews.module.css'
 import { ValueInput } from '../../../ui/form/ValueInput.tsx'
+import { mergeFields } from '../../../../shared/util/mergeEdits.ts'
+import { serviceSpecRecord } from '../../../api/serviceSpecSchema.ts'
 
 interface PreviewSettingsProps {
   readonly connectionId: string
@@ -36,13 +38,18 @@ export const openPreviewSettings = (props: PreviewSettingsProps): void =>
     760,
   )
 
-function toFormValues({ labels }: Service) {
+function toFormValues({ labels }: Pick<Service, 'labels'>) {
   const settings = readPreviewSettings(labels)
   const { env, most, withheld: _withheld, sharedData: _sharedData, ...rest } = settings
   const pairs: readonly KeyValue[] = Object.entries(env).map(([key, value]) => ({ key, value }))
   const limitField: { readonly most: number | string } = { most }
   return { ...rest, ...limitField, pairs, shared: sharedVariables(settings) }
 }
+
+const toSettings = ({ pairs, ...settings }: ReturnType<typeof toFormValues>) => ({
+  ...settings,
+  env: Object.fromEntries(pairs.filter(({ key }) => key !== '').map(({ key, value }) => [key, value])),
+})
 
 function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control: DialogControl }) {
   const { connectionId, app, service, services, networks, control } = props
@@ -51,13 +58,17 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   const { data: serviceInspection } = useQuery(serviceInspectQuery(client, connectionId, app.serviceId))
   const form = useFormState({
     initial: toFormValues(service),
-    validate: ({ pairs, ...settings }) =>
-      validateAction({
-        kind: 'app.previews',
-        app: app.name,
-        ...settings,
-        env: Object.fromEntries(pairs.filter(({ key }) => key !== '').map(({ key, value }) => [key, value])),
-      }),
+    // The action replaces all settings, so the edits are applied to the current ones.
+    validate: (edited) => {
+      const labels = serviceSpecRecord.safeParse(serviceInspection).data?.Spec?.Labels ?? service.labels
+      const [current, from, to] = [
+        toSettings(toFormValues({ labels })),
+        toSettings(toFormValues(service)),
+        toSettings(edited),
+      ]
+      const env = mergeFields(current.env, from.env, to.env)
+      return validateAction({ kind: 'app.previews', app: app.name, ...mergeFields(current, from, to), env })
+    },
   })
   const { values, errors } = form
 
