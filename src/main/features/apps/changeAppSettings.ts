@@ -233,7 +233,8 @@ export async function changeAppSettings(
       ? { kind: 'serviceConverges', serviceId: before.ID, rollback: false }
       : { kind: 'nothing', detail: 'No tasks were restarted' },
     warnings,
-    undo: action.asksCertificates ? null : { kind: 'service.rollback', service: action.app },
+    // A rollback does not bring back the values of build secrets.
+    undo: action.asksCertificates || action.buildSecrets ? null : { kind: 'service.rollback', service: action.app },
     action,
   }
 }
