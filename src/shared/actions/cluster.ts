@@ -4,7 +4,7 @@ import { availability } from '../model/swarm/node.ts'
 import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm/swarm.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { formatDuration } from '../text/units.ts'
-import { acceptDataLoss, type ActionLabels, describeAction, labelsFor } from './describeAction.ts'
+import { type ActionLabels, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 
 /** An address or interface with an optional port, as accepted by --advertise-addr and similar flags. */
@@ -217,7 +217,7 @@ export const addMachines = describeAction(
 
 /** Removes the servers that a swarm setup added. If that setup created the swarm, the swarm is dissolved. */
 export const removeMachines = describeAction(
-  z.object({ kind: z.literal('swarm.removeMachines'), ...setupFields, acceptDataLoss }),
+  z.object({ kind: z.literal('swarm.removeMachines'), ...setupFields }),
   {
     role: 'admin',
     verb: () => 'Remove servers from',

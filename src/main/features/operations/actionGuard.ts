@@ -7,7 +7,7 @@ import type { AcceptedAction, StepTools } from '../../core/actions/acceptedActio
 import type { ActionTools, PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { consequence } from '../../core/actions/previewText.ts'
-import type { Proposal } from '../../core/actions/proposal.ts'
+import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import {
@@ -45,10 +45,10 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
 
   async function preview(action: Action, context: ActionContext): Promise<ActionPreview> {
     const results: PreflightResult[] = []
-    const preflight: ActionTools['preflight'] = async (proposal, { engine }) => {
+    const preflight = async (proposal: Proposal): Promise<PreflightPass> => {
       const lookUpImage = (image: string) => previewLookup.lookUp(image, context)
       const result = await runPreflight(proposal, {
-        ...(await contextOf({ ...context, engine })),
+        ...(await contextOf(context)),
         lookUpImage,
         isPreview: true,
       })

@@ -1,9 +1,9 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
 import { describeSetupUndo } from '../../../shared/model/setup/describeSetupUndo.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
+import { defineAction } from '../../core/actions/defineAction.ts'
+import { assertNodesUnused } from './run/assertNodesUnused.ts'
 import { assertSwarmUnused } from './run/assertSwarmUnused.ts'
-import { listNodesWithRetry } from './run/nodeOperations.ts'
 import type { RemovalPlan } from './setupRunner.ts'
 import type { SetupTools } from './setupTools.ts'
 
@@ -28,39 +28,29 @@ const addMachines = defineAction<'swarm.addMachines', SetupTools>({
 
 const removeMachines = defineAction<'swarm.removeMachines', SetupTools>({
   needsEngine: false,
-  preview: async ({ setup }, context) => {
-    const plan = context.tools.setup(setup).planRemoval()
+  preview: async ({ setup }, { tools, signal }) => {
+    const plan = tools.setup(setup).planRemoval()
     const { spec, servers } = plan
     const body = describeSetupUndo(spec.kind, spec.name, servers)
-    if (await checkRemoval(plan, context)) return body
+    if (await checkRemoval(plan, signal)) return body
     const warning = consequence('warn', 'No manager responded, so the swarm may still be in use.')
     return { ...body, consequences: [...body.consequences, warning] }
   },
-  run: async ({ setup }, context) => {
-    const runner = context.tools.setup(setup)
-    await checkRemoval(runner.planRemoval(), context)
+  run: async ({ setup }, { tools, signal }) => {
+    const runner = tools.setup(setup)
+    await checkRemoval(runner.planRemoval(), signal)
     return runner.remove()
   },
 })
 
-/**
- * Refuses to delete a swarm that is in use, or to remove a node that has a service's data.
- * @returns false if the swarm could not be read
- */
+/** Throws if the swarm or its new nodes are in use. Returns false if a new swarm could not be read. */
 async function checkRemoval(
   { spec, servers, getManager }: RemovalPlan,
-  { tools, signal }: ActionContext,
+  signal: AbortSignal,
 ): Promise<boolean> {
   if (servers.length === 0) return true
   if (spec.kind === 'new') return assertSwarmUnused(spec, getManager, signal)
-  const engine = await getManager(signal)
-  const alsoDrained = Object.values(spec.nodeIds)
-  for (const node of (await listNodesWithRetry(engine, signal)).filter(({ id }) =>
-    alsoDrained.includes(id),
-  )) {
-    const after = { ...node, availability: 'drain' } as const
-    await tools.preflight({ node: { after, isRemoved: true, alsoDrained } }, { engine, signal })
-  }
+  await assertNodesUnused(spec, await getManager(signal), signal)
   return true
 }
 

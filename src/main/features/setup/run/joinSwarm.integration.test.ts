@@ -47,6 +47,22 @@ describe('adding servers to an existing swarm', () => {
     expect(app.clusters.all()).toHaveLength(1)
   })
 
+  it('cannot be undone while a service is pinned to an added server', async () => {
+    const { app, connectionId } = await startWithSwarm(env)
+    const id = await createCheckedDraft(app, ['m3'], 0, {}, connectionId)
+    await runSetup(app, id)
+    const pinTo = (node: string) => {
+      const TaskTemplate = { Placement: { Constraints: [`node.hostname==${node}`] } }
+      const spec = { Name: 'db', Labels: {}, Mode: { Replicated: { Replicas: 1 } }, TaskTemplate }
+      env.machines.machine('m1').swarm?.services.set('db', { id: 'db', spec })
+    }
+    pinTo('m3')
+    await expect(undoSetup(app, id)).rejects.toThrow('in use by db')
+    expect(app.setups.get(id).state).toBe('done')
+    pinTo('m1')
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
+  })
+
   it('drains a node before undo removes it, and reactivates it on a rerun after a failed undo', async () => {
     const { machines } = env
     const { app, connectionId } = await startWithSwarm(env)
