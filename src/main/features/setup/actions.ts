@@ -1,5 +1,5 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
-import { describeSetupUndo } from '../../../shared/model/setup/describeSetupUndo.ts'
+import { describeSetupUndo } from '../../../shared/state/describeSetupUndo.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { assertNodesUnused } from './run/assertNodesUnused.ts'

@@ -1,6 +1,6 @@
-import type { ActionPreview, Consequence } from '../../state/operation.ts'
-import { joinNames } from '../../text/strings.ts'
-import type { Setup } from './setup.ts'
+import type { ActionPreview, Consequence } from './operation.ts'
+import { joinNames } from '../text/strings.ts'
+import type { Setup } from '../model/setup/setup.ts'
 
 /**
  * The wizard and the list of operations show this same dialog.
