@@ -148,3 +148,55 @@ test('a route stays with its Traefik, and a new route prefers the managed one', 
   await run(0, 'up --domain web=new.test', [web('expose: [80]')], 'new')
   expect([await readNetwork('old_web'), await readNetwork('new_web')]).toEqual(['api_default', managed])
 })
+
+const postgres = 'store: { image: "postgres:17", restart: always }'
+
+test.each([postgres, 'store: { image: "rabbitmq:4", restart: always }'])(
+  'does not join another project’s network with %s, until Traefik has its own',
+  async (store) => {
+    const { run, inspect } = await start(web())
+    await run(0, 'up', [ownTraefik, store], 'api')
+    await run(0, 'up')
+    const refusal = /shop_web would join api_default[^]*api_store[^]*Give Traefik a network of its own/
+    expect(await run(1, 'up --domain web=shop.test')).toMatch(refusal)
+    expect(await inspect()).toEqual({ published: [8080], aliases: ['web'] })
+
+    // Traefik stays on the project's network too, to reach the project's sites.
+    const edge = ownTraefik.replace(
+      '"] }',
+      '", "--providers.swarm.network=api_edge"], networks: [default, edge] }',
+    )
+    await run(0, 'up', [edge, `${store}\nnetworks: { edge: {} }`], 'api')
+    expect(await run(0, 'up --domain web=shop.test')).toContain('Traefik’s network api_edge')
+  },
+)
+
+test('joins a proxy stack’s network, and a route stays when the stack gets a database', async () => {
+  const { run } = await start(web())
+  await run(0, 'up', [ownTraefik, 'site: { image: "nginx:1.27" }'], 'proxy')
+  expect(await run(0, 'up --domain web=shop.test')).toContain('Traefik’s network proxy_default')
+  await run(0, 'up', [ownTraefik, 'site: { image: "nginx:1.27" }', postgres], 'proxy')
+  expect(await run(0, 'up --domain web=new.test', [web(undefined, '1.28')])).not.toContain('proxy_store')
+  // The file asks for the network, with or without a domain.
+  const listed = `${web('expose: [80], networks: [proxy_default]')}\nnetworks: { proxy_default: { external: true } }`
+  await run(0, 'up --domain web=blog.test', [listed], 'blog')
+})
+
+test('joins the project’s own network, and a network that no stack owns, although each has a database', async () => {
+  const { run, docker } = await start(web())
+  await docker.createNetwork({ Name: 'public', Driver: 'overlay' })
+  const TaskTemplate = (Image: string, Args: string[] = []) => ({
+    ContainerSpec: { Image, Args },
+    Networks: [{ Target: 'public' }],
+  })
+  await docker.createService({ Name: 'cache', TaskTemplate: TaskTemplate('redis:8') })
+  await docker.createService({
+    Name: 'edge',
+    TaskTemplate: TaskTemplate('traefik:v3.7', ['--providers.swarm=true']),
+  })
+  expect(await run(0, 'up --domain web=shop.test')).toContain('Traefik’s network public')
+
+  await docker.getService('edge').remove()
+  await run(0, 'up', [ownTraefik, postgres], 'api')
+  await run(0, 'up --domain web=api.test', [ownTraefik, postgres, web('expose: [80]')], 'api')
+})

@@ -2,8 +2,10 @@
 import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
 import { readAppRecord, readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
+import { BROKER_IMAGES, isDatabaseImage } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { findRoutes, hostAndPath } from '../../../shared/network/siteCheckUrls.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
@@ -92,4 +94,30 @@ export const checkProxyNetwork: Check = (services, facts) =>
     )
     const wasJoined = before?.TaskTemplate?.Networks?.some(({ Target }) => toName(Target ?? '') === network)
     return wasJoined ? problem : { ...problem, harm: { kind: 'outage', code: 'engine.conflict' } }
+  })
+
+/** A route must not open another stack's private network. A database or broker shows that the network is private. */
+export const checkPrivateNetwork: Check = (services, facts) =>
+  services.flatMap(({ name, before, after }): Problem | [] => {
+    const labels = after.Labels ?? {}
+    if (!hasGeneratedRoute(labels) || readCanaryRecord(labels) !== null) return []
+    const proxyNetwork = getProxyNetwork(labels)
+    const network = [...facts.state.networks.values()].find((each) => each.name === proxyNetwork)
+    if (!network?.stack || network.stack === labels[STACK_LABEL]) return []
+    const isNetwork = (target?: string | null): boolean => target === network.id || target === network.name
+    if (before?.TaskTemplate?.Networks?.some(({ Target }) => isNetwork(Target))) return []
+    // A route adds no alias, so an alias means that the service's own file lists the network.
+    if (after.TaskTemplate?.Networks?.some(({ Target, Aliases }) => isNetwork(Target) && Aliases?.length))
+      return []
+    const exposed = listServicesAfter(services, facts)
+      .filter((each) => each.stack === network.stack && each.networks.some((id) => isNetwork(id)))
+      .flatMap((each) => (isDatabaseImage(each) || BROKER_IMAGES.test(each.image) ? each.name : []))
+    if (exposed.length === 0) return []
+    const problem = warning(
+      'plan.privateNetwork',
+      name,
+      `${name} would join ${network.name} to reach Traefik, and could then connect to ${formatList(exposed)} of the stack ${network.stack}.`,
+      'Give Traefik a network of its own, and name it in Traefik’s option providers.swarm.network. Then add the domain again.',
+    )
+    return { ...problem, harm: { kind: 'outage', code: 'engine.conflict' } }
   })

@@ -26,7 +26,7 @@ import { checkStoppedStack } from './checkStoppedStack.ts'
 import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
 import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
 import { checkWindowsPaths } from './checkWindowsPaths.ts'
-import { checkDomainOwners, checkProxyNetwork } from './checkDomains.ts'
+import { checkDomainOwners, checkPrivateNetwork, checkProxyNetwork } from './checkDomains.ts'
 import { checkExistingData } from './checkExistingData.ts'
 import { checkHostPaths } from './checkHostPaths.ts'
 import { checkPortHolders } from './checkPortHolders.ts'
@@ -55,6 +55,7 @@ export const CHECKS: readonly Check[] = [
   checkRoutes,
   checkDomainOwners,
   checkProxyNetwork,
+  checkPrivateNetwork,
   checkTraefikVersion,
   checkPortConflicts,
   checkRelayConflicts,
