@@ -58,8 +58,8 @@ export interface ComposeVolume {
 }
 
 /**
- * A secret or config. `data` holds the contents of `file`. If a secret has `file` but no `data`, a deploy
- * leaves the secret's value in the swarm unchanged.
+ * A secret or config. `data` holds the contents of `file`. If it has `file` but no `data`, a deploy
+ * leaves its content in the swarm unchanged.
  */
 export interface ComposeFileObject {
   readonly name?: string

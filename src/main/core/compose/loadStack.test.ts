@@ -263,7 +263,7 @@ describe('referenced files', () => {
     expect(kept.file?.secrets['key']).toEqual({ file: './key.txt' })
     const again = loadStack(source({ ...files, 'key.txt': 'hush' }, { kept: ['key.txt'] }))
     expect(Buffer.from(again.file?.secrets['key']?.data ?? []).toString()).toBe('hush')
-    // A secret that is already deployed does not need its file, but a config always does.
+    // A secret that is already deployed does not need its file, but a config does, unless a secret shares it.
     const config = { 'stack.yml': `${web('')}configs:\n  key: {file: ./key.txt}\n` }
     expect(codes(source(config, { kept: ['key.txt'] }))).toEqual(['error compose.fileMissing'])
   })

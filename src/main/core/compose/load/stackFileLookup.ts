@@ -42,6 +42,8 @@ export class Files {
   }
 
   missingFileHint(path: string): string {
+    if (this.#omittedSecretPaths.has(this.#pathOf(path)))
+      return 'Swarmdeck does not store the files of secrets. Add this file to the stack’s files and deploy again'
     const isOutside = /^(\.\.)?\//.test(this.#pathOf(path))
     return isOutside
       ? 'The file is outside the stack’s folder. Add it next to the stack file and update this path'
@@ -49,14 +51,14 @@ export class Files {
   }
 
   /**
-   * Like `resolve`, but for a secret's file. Returns `kept` if the file was left out on purpose, so that the
-   * deployed secret keeps its value.
+   * Like `resolve`, but for the file of a secret or config. Returns `kept` if the file was left out because a
+   * secret uses it, so that the deployed object keeps its content. Resolve the secrets first.
    */
-  resolveSecret(path: string, neededBy: string): StackFile | 'kept' | undefined {
+  resolveObject(kind: 'secret' | 'config', path: string, neededBy: string): StackFile | 'kept' | undefined {
     const projectPath = this.#pathOf(path)
-    this.#read.bySecrets.add(projectPath)
-    const file =
-      this.#byPath.get(projectPath) ?? (this.#omittedSecretPaths.has(projectPath) ? 'kept' : undefined)
+    this.#read[kind === 'secret' ? 'bySecrets' : 'byOthers'].add(projectPath)
+    const isKept = this.#omittedSecretPaths.has(projectPath) && this.#read.bySecrets.has(projectPath)
+    const file = this.#byPath.get(projectPath) ?? (isKept ? 'kept' : undefined)
     if (file === undefined) this.#missing.set(path, neededBy)
     return file
   }

@@ -176,7 +176,7 @@ export const fileObjectsOf = (
       return object
     }
     const neededBy = path.join('.')
-    const found = kind === 'secret' ? files.resolveSecret(file, neededBy) : files.resolve(file, neededBy)
+    const found = files.resolveObject(kind, file, neededBy)
     if (found === undefined) {
       reader.problems.error(
         'fileMissing',

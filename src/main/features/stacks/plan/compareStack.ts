@@ -25,17 +25,15 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
   const lookups = {
     isSame: options.isSameSecret,
     keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
-  }
-  const secrets = planObjects('secret', requests.secrets, live, {
-    ...lookups,
-    // In a rollback, the files have no values, because revisions do not store them.
-    hasValue: (name) =>
-      !Object.entries(file.secrets).some(
-        ([key, secret]) =>
-          engineName(stack, key, secret) === name && secret.file !== undefined && secret.data === undefined,
+    // In a rollback, the files of secrets have no content, because revisions do not store them.
+    hasValue: (kind: 'secret' | 'config', name: string) =>
+      !Object.entries(file[`${kind}s`]).some(
+        ([key, object]) =>
+          engineName(stack, key, object) === name && object.file !== undefined && object.data === undefined,
       ),
-  })
-  const configs = planObjects('config', requests.configs, live, { ...lookups, hasValue: () => true })
+  }
+  const secrets = planObjects('secret', requests.secrets, live, lookups)
+  const configs = planObjects('config', requests.configs, live, lookups)
 
   const input = {
     ...observed,

@@ -23,10 +23,10 @@ const noRestart = { restarts: false, tasks: 0 } as const
 
 export interface ObjectLookups {
   /**
-   * Whether the files include a secret's value. False in a rollback, because revisions do not store secret
-   * values.
+   * Whether the files include the content. Revisions do not store a secret's file, even if a config uses it
+   * too.
    */
-  readonly hasValue: (name: string) => boolean
+  readonly hasValue: (kind: DesiredObject['kind'], name: string) => boolean
   /** Whether `data` matches the value that Swarmdeck last deployed. Returns null if that value is unknown. */
   readonly isSame: (id: string, data: string) => boolean | null
   /** Returns the object's key in the Compose file. */
@@ -45,14 +45,21 @@ export function planObjects(
     const existing = existingObjects.find((each) => each.name === name)
     const mark = existing?.labels[GENERATED_LABEL]
     const body = mark === undefined ? requested : withPath(requested, ['Labels', GENERATED_LABEL], mark)
-    const hasValue = lookups.hasValue(name)
+    const hasValue = lookups.hasValue(kind, name)
     const sizeProblem = hasValue ? checkSize(kind, name, body) : null
     if (existing === undefined)
-      return planNewObject(kind, name, body, hasValue ? sizeProblem : secretGone(name))
+      return planNewObject(kind, name, body, hasValue ? sizeProblem : objectGone(kind, name))
     const newName = { kind, key: lookups.keyOf(kind, name), name: nextVersionName(name, names) }
     const data = hasValue ? textOf(body['Data']) : ''
     const isSame = kind === 'secret' && data !== '' ? lookups.isSame(existing.id, data) : null
-    return planExistingObject({ kind, name, body, live: existing, newName }, data !== '', isSame, sizeProblem)
+    // A config without its file keeps the deployed content.
+    const desired = hasValue || existing.data === null ? body : { ...body, Data: existing.data }
+    return planExistingObject(
+      { kind, name, body: desired, live: existing, newName },
+      data !== '',
+      isSame,
+      sizeProblem,
+    )
   })
   return {
     items: planned.map(({ item }) => item),
@@ -106,11 +113,14 @@ function checkSize(kind: DesiredObject['kind'], name: string, body: Json): PlanF
   }
 }
 
-const secretGone = (name: string): PlanFinding => ({
+const objectGone = (kind: DesiredObject['kind'], name: string): PlanFinding => ({
   severity: 'error',
   code: 'plan.secretGone',
-  message: `Secret ${name} no longer exists, and Swarmdeck does not store its value.`,
-  hint: 'Add the secret’s file to the stack’s files and deploy again.',
+  message:
+    kind === 'secret'
+      ? `Secret ${name} no longer exists, and Swarmdeck does not store its value.`
+      : `Config ${name} no longer exists, and Swarmdeck does not store its file, because a secret uses it too.`,
+  hint: `Add the ${kind}’s file to the stack’s files and deploy again.`,
   item: name,
   place: null,
 })
