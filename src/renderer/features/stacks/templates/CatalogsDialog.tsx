@@ -11,6 +11,7 @@ import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { GitFields } from '../../../ui/form/GitFields.tsx'
+import { confirmRemoval } from '../../../ui/dialog/ConfirmRemoval.tsx'
 import { openDialog } from '../../../ui/dialog/openDialog.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
@@ -90,18 +91,18 @@ function CatalogRow({ catalog, blocked: disabledReason }: CatalogRowProps) {
   const { url, templates, leftOut, readAt, error } = catalog
   const client = useClient()
   const queryClient = useQueryClient()
-  const mutationCallbacks = {
-    onError: notifyError,
-    onSettled: () => queryClient.invalidateQueries({ queryKey: keys.templates }),
-  }
+  const reload = () => queryClient.invalidateQueries({ queryKey: keys.templates })
   const refresh = useMutation({
     mutationFn: () => client.templates.refreshCatalogue({ url }),
-    ...mutationCallbacks,
+    onError: notifyError,
+    onSettled: reload,
   })
-  const remove = useMutation({
-    mutationFn: () => client.templates.removeCatalogue({ url }),
-    ...mutationCallbacks,
-  })
+  const openRemoval = () =>
+    confirmRemoval(`Remove ${getCatalogName(url)}?`, {
+      intro: 'Its templates will no longer be offered. Stacks created from them are not affected.',
+      confirm: 'Remove catalog',
+      remove: () => client.templates.removeCatalogue({ url }).then(reload),
+    })
   return (
     <li>
       <div className={classes.catalogue}>
@@ -121,12 +122,11 @@ function CatalogRow({ catalog, blocked: disabledReason }: CatalogRowProps) {
             <IconRefresh size={15} stroke={1.6} aria-hidden />
           </ActionIcon>
         </Tooltip>
-        <Tooltip label={disabledReason ?? 'Remove the catalog. Stacks created from it are not affected.'}>
+        <Tooltip label={disabledReason ?? 'Remove…'}>
           <ActionIcon
             aria-label={`Remove ${getCatalogName(url)}`}
-            loading={remove.isPending}
             disabled={disabledReason !== null}
-            onClick={() => remove.mutate()}
+            onClick={openRemoval}
           >
             <IconTrash size={15} stroke={1.6} aria-hidden />
           </ActionIcon>
