@@ -107,6 +107,36 @@ it('lets the user re-enter a lost webhook address, and keeps the rules of the ch
   )
 })
 
+it('keeps the changes that a colleague made to a rule while its form was open', async () => {
+  const opened: AlertRule = {
+    id: 'away',
+    name: 'Unreachable',
+    on: true,
+    when: { kind: 'away' },
+    minutes: 0,
+    only: [],
+    channels: ['ops'],
+    remindHours: 0,
+  }
+  let stored = opened
+  const channels = ['ops', 'dev', 'pager'].map((id) => ({ ...channel, id, name: `#${id}` }))
+  const view = renderCluster(<AlertsPage />, {
+    answers: { 'alerts.rules': () => ({ rules: [stored], channels }), 'alerts.watch': () => [[]] },
+  })
+  await userEvent.click(await screen.findByRole('button', { name: 'Show rules' }))
+  await press('Edit Unreachable')
+  const dialog = within(await screen.findByRole('dialog'))
+  stored = { ...opened, on: false, minutes: 10, channels: ['pager'] }
+  await userEvent.type(dialog.getByLabelText('Name'), '!')
+  await userEvent.click(dialog.getByRole('checkbox', { name: '#dev' }))
+  await press('Save rule')
+  await waitFor(() =>
+    expect(view.inputsOf('alerts.saveRule')).toEqual([
+      { ...stored, name: 'Unreachable!', channels: ['dev', 'pager'] },
+    ]),
+  )
+})
+
 it('matches alerts to rules by ID, even if another rule now has the name', async () => {
   const rule: AlertRule = {
     id: 'node',
