@@ -101,7 +101,7 @@ function labOf(file: string, source: string): Requirements['lab'] {
   if (file.endsWith('.slow.test.ts')) return 'none'
   if (!isSpec(file)) return source.includes('canStartLab') && !source.includes('hasLab') ? 'own' : 'provided'
   if (!hasTag(source, 'lab')) return 'none'
-  return source.includes('fixtures/machines.ts') ? 'own' : 'provided'
+  return /fixtures\/(machines|livedIn)\.ts/.test(source) ? 'own' : 'provided'
 }
 
 const filesIn = (folder: string, name: RegExp): string[] =>
