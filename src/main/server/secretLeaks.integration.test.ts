@@ -67,6 +67,7 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'preview of swarm.forceNew': 'engine.conflict',
   'preview of swarm.join': 'swarm.already',
   'preview of swarm.addMachines': 'setup.notReady',
+  'preview of swarm.removeMachines': 'setup.notReady',
   'preview of swarm.unlock': 'engine.conflict',
   'preview of swarm.backup': 'input.invalid',
   'preview of swarm.startEngine': 'host.noShell',
