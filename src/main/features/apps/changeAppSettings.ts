@@ -234,7 +234,10 @@ export async function changeAppSettings(
       : { kind: 'nothing', detail: 'No tasks were restarted' },
     warnings,
     // A rollback does not bring back the values of build secrets.
-    undo: action.asksCertificates || action.buildSecrets ? null : { kind: 'service.rollback', service: action.app },
+    undo:
+      action.asksCertificates || action.buildSecrets
+        ? null
+        : { kind: 'service.rollback', service: action.app },
     action,
   }
 }

@@ -266,12 +266,14 @@ function planItem(item: SavedData, context: ItemContext): PlannedData | null {
       `The backup from ${formatUtcTime(choice.backup.createdAt)} will be restored instead.`,
     )
   // Earlier releases backed up an old copy while the node of the live copy was down.
-  const hasLiveCopy = definition.data.some(
-    (each) =>
-      each.name === name &&
-      definition.nodes.some(({ id, hostname }) => id === each.nodeId && usedHostnames.includes(hostname)),
-  )
-  if (item.kind === 'volume' && !isShare && usedHostnames.length > 0 && !hasLiveCopy)
+  const hasLiveCopy =
+    usedHostnames.includes(from.hostname) ||
+    definition.data.some(
+      (each) =>
+        each.name === name &&
+        definition.nodes.some(({ id, hostname }) => id === each.nodeId && usedHostnames.includes(hostname)),
+    )
+  if (choice && item.kind === 'volume' && !isShare && usedHostnames.length > 0 && !hasLiveCopy)
     report(
       `The backup of ${name} is from ${from.hostname}, but its service was on ${formatList(usedHostnames)}.`,
       'It may be an old copy. Choose an earlier backup of the cluster.',
