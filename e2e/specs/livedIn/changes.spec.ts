@@ -139,7 +139,7 @@ test(
   'the undo of a setup is refused while the new node has data',
   LAB,
   async ({ livedIn: swarm, swarmdeck }) => {
-    const { machines, client, connectionId, dialog, screen } = swarm
+    const { machines, client, connectionId, dialog } = swarm
     await machines.lab('add', 'node4')
     trustHosts(swarmdeck, machines, 'node4')
     const { id } = await client.setup.create({ connectionId })

@@ -49,7 +49,7 @@ export function createTranslator(
 }
 
 /** Maps each service to the constraint that pins it to a node. */
-function listPins(source: StackSource): Map<string, string> {
+export function listPins(source: StackSource): Map<string, string> {
   return new Map(
     listServices(source).flatMap(([key, service]) =>
       listOf(getPath(service, 'deploy', 'placement', 'constraints'))
@@ -72,19 +72,26 @@ export function setAsideGenerated(deployed: StackSource, translated: StackSource
   const own = listPins(translated)
   const pins = [...listPins(deployed)].filter(([service]) => !own.has(service))
   const unnamed = withRoutes(withoutBuildNames(deployed), {})
-  const files = unnamed.files.map((file) => {
-    if (!deployed.compose.includes(file.path) || pins.length === 0) return file
-    const yaml = new YamlFile(file.path, file.text)
-    for (const [service, pin] of pins) removeConstraint(mapIn(yaml.root, 'services', service), pin)
-    return { ...file, text: yaml.text() }
-  })
   const restore = (merged: StackSource): StackSource => {
     const [services, pinned] = [new Map(listServices(merged)), listPins(merged)]
     const kept = pins.filter(([service]) => services.has(service) && !pinned.has(service))
     // If the files cannot be edited, the plan reports the missing pin.
     return addConstraints(merged, new Map(kept)) ?? merged
   }
-  return { source: { ...unnamed, files }, restore }
+  return { source: withoutPins(unnamed, pins), restore }
+}
+
+export function withoutPins(
+  source: StackSource,
+  pins: ReadonlyArray<readonly [string, string]>,
+): StackSource {
+  const files = source.files.map((file) => {
+    if (!source.compose.includes(file.path) || pins.length === 0) return file
+    const yaml = new YamlFile(file.path, file.text)
+    for (const [service, pin] of pins) removeConstraint(mapIn(yaml.root, 'services', service), pin)
+    return { ...file, text: yaml.text() }
+  })
+  return { ...source, files }
 }
 
 function removeConstraint(service: YAMLMap | null, constraint: string): void {

@@ -5,6 +5,7 @@ import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts
 import { hasAllValues, withInheritedVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { planSource } from '../plan/planFromFiles.ts'
+import { withCurrentPins } from '../storageNode/pinStack.ts'
 import { recoverValues } from './recoverValues.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
@@ -82,13 +83,15 @@ export async function planRevision(
       scaledByLoad(connectionId),
       signal,
     ))
+  const source = withCurrentPins(recovered || resolved.source, stack, context.state.services.values())
   const createPlan = (prunes: boolean): Promise<PendingPlan> =>
     planSource(
       context,
       {
         connectionId,
         stack,
-        ...(recovered ? { source: recovered } : resolved),
+        ...(!recovered && resolved),
+        source,
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
         secretBaseline: unreviewed ? { isRollback: true } : undefined,

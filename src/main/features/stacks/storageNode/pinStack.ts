@@ -6,6 +6,11 @@ import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { loadStackRequests, toStackRequests } from '../revisions/compareRevisions.ts'
 import { chooseStorageNodes, storageWarning, type StorageDeps } from './chooseStorageNodes.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { localData, writtenLocalData, type Service } from '../../../../shared/model/swarm/service.ts'
+import { namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import { summarizeSpec } from '../../services/index.ts'
+import { listPins, withoutPins } from '../files/translateProject.ts'
 import { findStorageGroups } from './storageGroups.ts'
 
 interface PinRequest {
@@ -58,6 +63,25 @@ export async function pinStack(
       })
   }
   return { source, storage, findings }
+}
+
+/** Keeps a project's services with their data in a rollback to a revision from before a move. */
+export function withCurrentPins(source: StackSource, stack: string, live: Iterable<Service>): StackSource {
+  if (readProjectRecord(source) === null) return source
+  const running = new Map([...live].map((service) => [service.name, service]))
+  const earlier = listPins(source)
+  const moved = (earlier.size === 0 ? [] : loadServices(source, stack)).flatMap(({ key, name, spec }) => {
+    const service = running.get(name)
+    const pin = ownConstraints(service?.constraints ?? []).find(namesNode)
+    if (!service || !pin || !earlier.has(key) || earlier.get(key) === pin) return []
+    // After a restore into a new volume, the revision's own data is still on its earlier node.
+    const data = writtenLocalData(summarizeSpec(spec))
+    const hasMoved = data.length > 0 && data.every((each) => localData(service.data).includes(each))
+    return hasMoved ? [[key, pin] as const] : []
+  })
+  if (moved.length === 0) return source
+  const outdated = [...earlier].filter(([key]) => moved.some(([each]) => each === key))
+  return addConstraints(withoutPins(source, outdated), new Map(moved)) ?? source
 }
 
 /** Pins a template's services to the node from its form. The plan handles any service that this misses. */
