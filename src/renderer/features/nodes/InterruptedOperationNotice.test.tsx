@@ -38,7 +38,7 @@ it('shows who started the operation and offers to resume or undo it', async () =
   await userEvent.click(screen.getByRole('button', { name: 'Undo…' }))
   await userEvent.click(screen.getByRole('button', { name: 'Resume draining…' }))
   const previews = view.inputsOf('actions.preview')
-  expect(previews).toContainEqual({ connectionId: 'c1', action: interrupted.undo })
+  expect(previews).toContainEqual({ connectionId: 'c1', action: interrupted.undo, undoes: interrupted.id })
   expect(previews).toContainEqual({
     connectionId: 'c1',
     action: { kind: 'node.drain', node: 'n3', scaleUpFirst: true },
