@@ -14,7 +14,7 @@ import { readVersions, type Versions } from './undoVersions.ts'
 
 const READ_TIMEOUT_MS = 10_000
 /** These actions must work if the swarm cannot be read, or if an earlier attempt has changed it. */
-const CHECKS_ITSELF = new Set<ActionKind>(['swarm.removeMachines', 'compose.restore'])
+const UNCOMPARED_KINDS = new Set<ActionKind>(['swarm.removeMachines', 'compose.restore'])
 
 type GetEngine = (connectionId: string, signal: AbortSignal) => Promise<Engine>
 
@@ -34,7 +34,7 @@ export class UndoGuard {
 
   /** Call this when the operation has finished. */
   record({ id, connectionId, target, undo }: Operation, { originalSpecs }: AcceptedAction): void {
-    if (undo === null || CHECKS_ITSELF.has(undo.kind)) return
+    if (undo === null || UNCOMPARED_KINDS.has(undo.kind)) return
     const read = async (signal: AbortSignal): Promise<Versions> => {
       const engine = await this.#getEngine(connectionId, signal)
       const versions = await readVersions({ target, undo }, engine, signal)
@@ -61,7 +61,7 @@ export class UndoGuard {
     const recorded = await this.#versions.get(operationId)
     const operation = this.#list.find(operationId)
     if (operation?.undo === null) throw createConflictError('This operation can no longer be undone.')
-    if (operation !== undefined && CHECKS_ITSELF.has(operation.undo.kind)) return []
+    if (operation !== undefined && UNCOMPARED_KINDS.has(operation.undo.kind)) return []
     if (!recorded || operation?.connectionId !== connectionId)
       return [consequence('warn', 'Later changes could not be checked. The undo may revert them too.')]
     const { target, undo } = operation

@@ -1,4 +1,4 @@
-// Refuses to replace running tasks with tasks that cannot start, because no node has a host path that they mount.
+// Refuses an update that mounts a host path that no eligible node has, because the new tasks could not start.
 import { isDesktopNode } from '../../../shared/swarm/capabilities.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { findEligibleNodes, mountsOf, planHostFolders, replicaCount } from '../services/index.ts'

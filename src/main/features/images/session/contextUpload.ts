@@ -65,7 +65,7 @@ export class ContextUpload {
         const sources = call.metadata('followpaths-encoded').length > 0 ? [] : call.metadata('followpaths')
         const visible = context.entries.filter(({ isIgnored }) => isIgnored !== true)
         const entries = selectEntries(visible, sources)
-        // Before 0.12, BuildKit first requests this file alone, and stores it apart from the context.
+        // BuildKit before 0.12 requests .dockerignore separately. That must not count as sending the context.
         if (sources.join() === '.dockerignore') return await sendSmall(entries)
         return (await this.#sendContext((source) => syncFiles(call, source), entries)) ? 'ok' : 'internal'
       }
