@@ -1,5 +1,6 @@
 // Finds the volumes that hold a project's mounted folders. Compose never deletes such a folder.
 import type { StackSource } from '../model/swarm/stack.ts'
+import type { ServiceSpec } from '../services/dockerSpec.ts'
 import { getPath, listOf, textOf } from '../util/json.ts'
 import { YamlFile } from '../yaml/yamlFile.ts'
 import { plainOf } from '../yaml/yamlNodes.ts'
@@ -13,6 +14,30 @@ export const folderLabel = 'swarmdeck.folder'
 
 /** Marks a volume that is named after its files, and that no service writes to. Such a copy can be removed. */
 export const folderCopyLabel = 'swarmdeck.folder-copy'
+
+/** The ID of the choice that turns the updates of a folder's volume on (`update`) or off (`keep`). */
+export const folderChoiceId = (folder: string): string => `folders.${folder}`
+
+const FILES_LABEL_PREFIX = 'swarmdeck.files.'
+
+/** The version of a folder's tracked files that a service expects in the volume at `target`. */
+export interface FolderVersion {
+  readonly folder: string
+  readonly digest: string
+  readonly target: string
+}
+
+/** Returns the name and value of a container label. */
+export const toFilesLabel = ({ folder, digest, target }: FolderVersion) =>
+  [FILES_LABEL_PREFIX + folder, `${digest} ${target}`] as const
+
+export const listFolderVersions = (spec: ServiceSpec | undefined): FolderVersion[] =>
+  Object.entries(spec?.TaskTemplate?.ContainerSpec?.Labels ?? {}).flatMap(([name, value]) => {
+    const [, digest, target = ''] = /^([0-9a-f]{8}) (\/.*)$/.exec(value) ?? []
+    return name.startsWith(FILES_LABEL_PREFIX) && digest !== undefined
+      ? { folder: name.slice(FILES_LABEL_PREFIX.length), digest, target }
+      : []
+  })
 
 /**
  * Returns a function that finds a volume's folder. A restored volume, or one that started empty, has no label.

@@ -21,7 +21,7 @@ export const FILES_FOLDER_CHOICE = 'filesFolder'
 /** The ID of the choice whose `text` has the paths of `up --env-file`, one in each line. */
 export const ENV_FILES_CHOICE = 'envFiles'
 /** Increase it if the same files are translated differently, so that a merge does not mistake that for an edit. */
-export const TRANSLATOR_VERSION = 2
+export const TRANSLATOR_VERSION = 3
 
 /** A `build` section. Variables are not expanded, because their values may be secret. */
 const projectBuild = z.object({
@@ -98,6 +98,8 @@ const projectRecord = z.object({
   leftOut: z.record(z.string(), z.array(z.string())).default({}),
   /** By service and target, the project's path that a volume or a path on the node stands for. */
   sources: z.record(z.string(), z.record(z.string(), z.string())).default({}),
+  /** The folders whose volumes get updates, each with the digest of its tracked files. Empty if it has none. */
+  folders: z.record(z.string(), z.string()).default({}),
   /** The services whose Dockerfile has a `HEALTHCHECK`. */
   imageChecks: z.array(z.string()).default([]),
   /** The services with `pull_policy: always`. */

@@ -20,6 +20,7 @@ export interface DockerfileStages {
   /** True if the Dockerfile replaces the base image's `ENTRYPOINT` or `CMD`. */
   readonly hasOwnCommand: boolean
   readonly hasHealthCheck: boolean
+  readonly hasUser: boolean
   /** The TCP ports of `EXPOSE`. */
   readonly ports: readonly number[]
   readonly copies: readonly DockerfileCopy[]
@@ -35,6 +36,7 @@ interface Stage {
   workdir: string | null
   hasOwnCommand: boolean
   hasHealthCheck: boolean
+  hasUser: boolean
 }
 
 /** Returns null if the Dockerfile does not have the target. The default target is the last stage. */
@@ -77,10 +79,12 @@ export function readDockerfileStages(
         workdir: parent?.workdir ?? null,
         hasOwnCommand: parent?.hasOwnCommand ?? false,
         hasHealthCheck: parent?.hasHealthCheck ?? false,
+        hasUser: parent?.hasUser ?? false,
       })
     } else if (stage && keyword === 'WORKDIR') stage.workdir = resolvePath(stage.workdir, operands[0])
     else if (stage && (keyword === 'ENTRYPOINT' || keyword === 'CMD')) stage.hasOwnCommand = true
     else if (stage && keyword === 'HEALTHCHECK') stage.hasHealthCheck = operands[0]?.toUpperCase() !== 'NONE'
+    else if (stage && keyword === 'USER') stage.hasUser = !/^(root|0)\b/.test(operands[0] ?? '')
     else if (stage && keyword === 'EXPOSE')
       stage.ports.push(...operands.flatMap((word) => /^\d+(?=$|\/tcp$)/.exec(word) ?? []).map(Number))
     else if (stage && keyword === 'RUN')
@@ -105,6 +109,7 @@ export function readDockerfileStages(
     usedImages: [...used].map(({ baseImage }) => baseImage),
     hasOwnCommand: built.hasOwnCommand,
     hasHealthCheck: built.hasHealthCheck,
+    hasUser: built.hasUser,
     ports: built.ports,
     copies: stages.flatMap((stage) =>
       stage.copies.map(({ sources, destination }) => ({

@@ -1,9 +1,14 @@
 // Finds the files of a source that belong to a mounted path.
+import { posix } from 'node:path'
 import type { MountListing, StackFile, StackSource } from '../../../shared/model/swarm/stack.ts'
 
 /** Files that only keep a folder in Git, or describe it. */
 export const isPlaceholder = (path: string): boolean =>
   /(^|\/)(\.(gitkeep|keep|gitignore|dockerignore|placeholder|empty|htaccess)|readme(\.\w+)?)$/i.test(path)
+
+/** A folder with only an `.htaccess` file is for data, but must not lack that file. */
+export const hasFolderContent = (paths: readonly string[]): boolean =>
+  paths.some((path) => !isPlaceholder(path) || path.endsWith('.htaccess'))
 
 export const isAtOrBelow = (path: string, folder: string): boolean =>
   folder === '.' ? !path.startsWith('../') : path === folder || path.startsWith(`${folder}/`)
@@ -33,3 +38,13 @@ export function readMountedFiles(
   const listing = listings?.[path] ?? { tracked, untracked: [], skippedLinks: [], read: 'all' }
   return { files: listing.read === 'none' ? [] : inside, listing }
 }
+
+/** Returns the files with their paths in the folder. A single file keeps its name. */
+export const inFolder = (files: readonly StackFile[], folder: string): StackFile[] =>
+  files.map((file) => ({ ...file, path: pathInFolder(file.path, folder) || posix.basename(folder) }))
+
+export const listTrackedFiles = ({ files, listing }: ReturnType<typeof readMountedFiles>, folder: string) =>
+  inFolder(
+    files.filter(({ path }) => listing.tracked.includes(path)),
+    folder,
+  )

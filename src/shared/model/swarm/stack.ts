@@ -84,6 +84,10 @@ const mountListing = z.object({
   skippedLinks: z.array(z.string().max(4096)).max(1000),
   /** Which of the files are in the source's `files`. */
   read: z.enum(['all', 'tracked', 'none']),
+  /** True if a subfolder with tracked files could not be listed. */
+  isPartial: z.boolean().optional(),
+  /** Set if the folder is too large for `files`. A deploy then reads it from its origin. */
+  digests: z.partialRecord(z.enum(['all', 'tracked']), z.string().regex(/^[0-9a-f]{8}$/)).optional(),
 })
 export type MountListing = z.infer<typeof mountListing>
 

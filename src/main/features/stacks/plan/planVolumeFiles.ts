@@ -1,5 +1,4 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
-import { posix } from 'node:path'
 import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
@@ -14,7 +13,12 @@ import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import type { ProposedService } from '../../../core/actions/proposal.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
-import { isPlaceholder, pathInFolder, readMountedFiles } from '../../../core/compose/mountedFiles.ts'
+import {
+  inFolder,
+  isPlaceholder,
+  pathInFolder,
+  readMountedFiles,
+} from '../../../core/compose/mountedFiles.ts'
 import { runsOnce } from '../startOrder/readStartOrder.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import {
@@ -345,9 +349,6 @@ function checkSubpath(mounts: readonly FolderMount[], nodes: readonly SwarmNode[
 
 const findDigest = ({ item, nodeVolumes }: FolderVolume, nodeId: string): string | undefined =>
   nodeVolumes.get(nodeId)?.find(({ name }) => name === item.name)?.folderDigest
-
-const inFolder = (files: readonly StackFile[], folder: string): StackFile[] =>
-  files.map((file) => ({ ...file, path: pathInFolder(file.path, folder) || posix.basename(folder) }))
 
 const formatHostnames = (nodes: readonly SwarmNode[]): string =>
   formatList(nodes.map(({ hostname }) => hostname))

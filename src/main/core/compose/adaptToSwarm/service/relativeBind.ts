@@ -11,6 +11,7 @@ import {
   seqIn,
   setKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { FOLDER_LIMITS } from '../../folderManifest.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { digestFiles, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
@@ -18,6 +19,7 @@ import { folderLabel } from '../../../../../shared/compose/folderVolumes.ts'
 import { expandVariables, imageOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
 import { decideBind, type BindDecision } from './decideBind.ts'
+import { adaptFolderUpdates, needsOwnOwner } from './folderUpdates.ts'
 import { canStoreInSwarm, describeFileObjects, mountAsFileObject } from './fileObjects.ts'
 import {
   copiesLocalFiles,
@@ -53,7 +55,9 @@ export function adaptRelativeBind(context: RuleContext, item: unknown, mount: Mo
   if (!choice.on) return [item]
   const kept = keptBy(choice, decision)
   const replacement = kept ? [reuseMount(bind, kept)] : replaceBind(bind, item, choice, decision)
-  if (bind.localPath === null) recordOutcome(bind, choice, decision)
+  const hasVolume = !['out', 'configs', 'bind', 'empty'].includes(choice.way ?? '')
+  const isUpdated = hasVolume && !decision.isCopy && adaptFolderUpdates(bind, kept !== undefined)
+  if (bind.localPath === null) recordOutcome(bind, choice, decision, isUpdated)
   return replacement
 }
 
@@ -65,7 +69,9 @@ function proposeReplacement(bind: RelativeBind, item: unknown, decision: BindDec
   const { way, kept, isCopy } = decision
   const objectsLabel = describeFileObjects(files)
   const isRead =
-    listing.read === 'all' || (!isCopy && (listing.read === 'tracked' || !bind.hasTrackedContent))
+    listing.read === 'all' ||
+    listing.digests?.[isCopy ? 'all' : 'tracked'] !== undefined ||
+    (!isCopy && (listing.read === 'tracked' || !bind.hasTrackedContent))
   const isRefused = (choice: Choice) => choice.way === 'local' && !isRead && !keptBy(choice, decision)
   const mayBeWritten = !bind.readOnly && !(bind.isOneFile && bind.isOnlyRead)
   // After a conversion, the service reads the files on the node, not those of this copy of the project.
@@ -73,7 +79,7 @@ function proposeReplacement(bind: RelativeBind, item: unknown, decision: BindDec
   const volume = isCopy
     ? 'a read-only volume with its current files'
     : bind.hasTrackedContent
-      ? 'a volume that gets its files once'
+      ? 'a volume with its tracked files'
       : 'an empty volume'
   const describe = (choice: Choice): readonly [outcome: string, hint: string] => {
     const savedShare = findSavedShare(context, choice.way)
@@ -87,7 +93,7 @@ function proposeReplacement(bind: RelativeBind, item: unknown, decision: BindDec
     if (savedShare !== null)
       return [
         `becomes a volume on the share ${savedShare.name}`,
-        `Copy the service’s files to the share. ${passwordHint(savedShare)}`.trim(),
+        `Copy the service’s data to the share. ${passwordHint(savedShare)}`.trim(),
       ]
     return describeWay(choice, objectsLabel, volume)
   }
@@ -110,7 +116,7 @@ function proposeReplacement(bind: RelativeBind, item: unknown, decision: BindDec
       selected.way === 'out'
         ? 'The image is built from these files. Mounting them would hide the newer files in a rebuilt image.'
         : isRefused(selected)
-          ? 'Swarmdeck copies up to 400 files and 32 MiB, with at most 5 MiB in one file.'
+          ? FOLDER_LIMITS
           : hasDriveLetter(source)
             ? 'Linux nodes do not have this Windows path.'
             : 'This path is relative to the Compose file and exists on only one host, but tasks can run on any node.',
@@ -151,7 +157,7 @@ function describeWay({ way, text }: Choice, objects: string, volume: string): re
     ]
   return [
     `becomes ${way === 'nfs' ? 'an NFS' : 'a CIFS'} volume${text ? ` on ${text}` : ''}`,
-    'Enter the server and path, then copy the service’s files to the share.',
+    'Enter the server and path, then copy the service’s data to the share.',
   ]
 }
 
@@ -192,7 +198,7 @@ function replaceBind(
   const hasLocalData = !isCopy && context.stack.binds.get(projectPath)?.some(copiesLocalFiles)
   const flags = [
     ...(bind.readOnly || isNamedAfterFiles ? ['ro'] : []),
-    ...(isNfs || hasLocalData ? ['nocopy'] : []),
+    ...(isNfs || hasLocalData || (way === 'local' && !isCopy && needsOwnOwner(bind)) ? ['nocopy'] : []),
   ]
   const volume = declareVolume(bind, way, enteredText, isNamedAfterFiles)
   if (isNamedAfterFiles && bind.isOneFile) return [mountFileOf(volume, bind)]
@@ -213,7 +219,12 @@ const mountFileOf = (volume: string, { projectPath, target }: RelativeBind) =>
   })
 
 /** Records what the next translation and the plan's guard need, and warns if the service will lack files. */
-function recordOutcome(bind: RelativeBind, { way }: Choice, { isCopy }: BindDecision): void {
+function recordOutcome(
+  bind: RelativeBind,
+  { way }: Choice,
+  { isCopy }: BindDecision,
+  isUpdated: boolean,
+): void {
   const { context, source, target, listing } = bind
   const { mountRecord, notes } = context.stack
   const service = context.service ?? ''
@@ -223,7 +234,7 @@ function recordOutcome(bind: RelativeBind, { way }: Choice, { isCopy }: BindDeci
   if (way === 'out' || (way === 'configs' && !bind.isOneFile)) {
     if (!bind.readOnly) (mountRecord.leftOut[service] ??= []).push(expandVariables(context, target))
   } else if (!getsCurrentFiles) (mountRecord.sources[service] ??= {})[bind.cleanTarget] = bind.projectPath
-  if (bind.isInImage && way !== 'out' && !getsCurrentFiles)
+  if (bind.isInImage && way !== 'out' && !getsCurrentFiles && !isUpdated)
     warn(
       'codeHidden',
       `The mount of ${source} keeps its old files, so new builds do not change ${target}.`,
@@ -251,7 +262,9 @@ function declareVolume(bind: RelativeBind, way: string | null, text: string, isC
   const name = uniqueName(
     root,
     'volumes',
-    isCopy ? `${base}_${digestFiles(bind.files)}` : base.replace(/^[a-z]$/i, '$&_data'),
+    isCopy
+      ? `${base}_${bind.listing.digests?.all ?? digestFiles(bind.files)}`
+      : base.replace(/^[a-z]$/i, '$&_data'),
     (key) => (deployed?.folderOf(key) ?? projectPath) !== projectPath,
   )
   if (previous?.way === way) mounted.set(projectPath, { way, volume: name })
