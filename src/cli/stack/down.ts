@@ -7,6 +7,7 @@ import type { StackSource } from '../../shared/model/swarm/stack.ts'
 import { joinNames } from '../../shared/text/strings.ts'
 import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import { recordOf, textOf } from '../../shared/util/json.ts'
+import { formatWarnings } from './formatPlan.ts'
 import type { Session } from './session.ts'
 import { withStatus } from './withStatus.ts'
 
@@ -26,7 +27,7 @@ export async function down(session: Session): Promise<number> {
   if (!exists && volumes.length === 0) terminal.err(`There is no stack ${stack} on ${session.address}.`)
   else {
     const action = exists
-      ? ({ kind: 'stack.remove', stack, volumes } as const)
+      ? ({ kind: 'stack.remove', stack, volumes, acceptDataLoss: options.yes } as const)
       : ({ kind: 'volume.remove', volumes } as const)
     const preview = await client.actions.preview({ connectionId, action }, { signal: startDeadline() })
     terminal.out(
@@ -35,8 +36,13 @@ export async function down(session: Session): Promise<number> {
         text: `  ${text} ${detail}`.trimEnd(),
         color: tone === 'bad' ? ('red' as const) : undefined,
       })),
+      ...formatWarnings({ findings: [], dataRisks: preview.dataRisks }),
     )
     if (options.dryRun) return 0
+    if (preview.dataRisks?.length && !options.yes)
+      throw new AppError('data.atRisk', 'This would delete data, so nothing was changed.', {
+        hint: 'To remove the stack anyway, pass --yes.',
+      })
     await confirmLoss(session, [...new Set(volumes.map(({ name }) => name)), ...(preview.lostValues ?? [])])
     let operation = await client.actions.run({ connectionId, action })
     const wait = async () => {

@@ -62,7 +62,10 @@ export function formatFinding({
   }
 }
 
-export const formatWarnings = ({ findings, dataRisks = [] }: StackPlan): Line[] => [
+export const formatWarnings = ({
+  findings,
+  dataRisks = [],
+}: Pick<StackPlan, 'findings' | 'dataRisks'>): Line[] => [
   ...findings.filter(({ message }) => !dataRisks.some(({ text }) => text === message)).map(formatFinding),
   ...dataRisks.map(({ text, detail }): Line => ({
     text: `Data at risk: ${text}\n  ${detail.replaceAll('\n', '\n  ')}`,

@@ -247,7 +247,7 @@ export const rollBackService = describeAction(
 )
 
 export const removeService = describeAction(
-  z.object({ kind: z.literal('service.remove'), service: reference }),
+  z.object({ kind: z.literal('service.remove'), service: reference, acceptDataLoss }),
   {
     offers: [
       {

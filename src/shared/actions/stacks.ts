@@ -164,6 +164,7 @@ export const removeStack = describeAction(
     kind: z.literal('stack.remove'),
     stack: stackName,
     volumes: z.array(z.object({ node: z.string().min(1), name: z.string().min(1) })).default([]),
+    acceptDataLoss,
   }),
   {
     resources: ({ stack, volumes = [] }) => [

@@ -8,3 +8,5 @@ export function isDatabaseFile(path: string): boolean {
   const name = path.slice(path.lastIndexOf('/') + 1)
   return DATABASE_FILE.test(name) && !isFileManagerFile(name)
 }
+
+export const withoutLogSuffix = (path: string): string => path.replace(/-(?:wal|journal)$/, '')

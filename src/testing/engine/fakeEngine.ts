@@ -26,6 +26,7 @@ export interface FakeRequest {
 
 export interface FakeResponse {
   readonly status?: number
+  readonly headers?: Readonly<Record<string, string>>
   /** Sent as JSON, unless it is a buffer. */
   readonly body?: unknown
   /** A stream of JSON messages, sent instead of the body. */
@@ -141,9 +142,9 @@ export class FakeEngine {
       response.on('close', () => this.#eventStreams.delete(response))
       return
     }
-    const { status = 200, body, lines = [body], disconnect } = await this.#respond(request)
+    const { status = 200, headers, body, lines = [body], disconnect } = await this.#respond(request)
     if (disconnect) return void response.destroy()
-    response.writeHead(status, { 'Content-Type': 'application/json' })
+    response.writeHead(status, { 'Content-Type': 'application/json', ...headers })
     response.end(Buffer.isBuffer(body) ? body : lines.map((line) => JSON.stringify(line)).join('\r\n'))
   }
 

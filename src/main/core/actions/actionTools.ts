@@ -71,6 +71,11 @@ export interface ActionTools {
   readonly imageUses: ImageUses
   /** The images that rollbacks of stacks need, including removed stacks. */
   keptImages(signal: AbortSignal): Promise<KeptImage[]>
+  /** By service name, the paths at which a deployed project has a writable mount, but its service has none. */
+  readonly leftOutMounts?: (
+    stack: string,
+    signal: AbortSignal,
+  ) => Promise<ReadonlyMap<string, readonly string[]>>
   /**
    * Returns a registry that runs inside Swarmdeck. Nodes pull images from it through the connections that
    * Swarmdeck has opened to those nodes.

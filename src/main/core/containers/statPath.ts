@@ -19,6 +19,7 @@ const pathStat = z.object({
   name: z.string(),
   size: z.number(),
   mode: z.number(),
+  mtime: z.string().default(''),
   linkTarget: z.string().nullish(),
 })
 
@@ -45,6 +46,12 @@ export async function statPath(container: Container, path: string, signal: Abort
     current = linkTarget
   }
   throw new AppError('engine.invalid', `${path} in ${container.name} is a symbolic link loop.`)
+}
+
+/** Does not follow a link. Only a regular file has content. Throws like `statPath`. */
+export async function readPathTime(container: Container, path: string, signal: AbortSignal) {
+  const { size, mode, mtime, linkTarget } = await requestStat(container, path, signal)
+  return { modifiedMs: Date.parse(mtime), hasContent: size > 0 && mode < GO_MODE_DIR && !linkTarget }
 }
 
 async function requestStat({ engine, id, name }: Container, path: string, signal: AbortSignal) {

@@ -26,6 +26,8 @@ export type PortHolders = ReadonlyMap<string, readonly PortBinding[]>
 /** The sources of the facts that the checks need. */
 export interface PreflightContext
   extends Pick<AssessmentDeps, 'engine' | 'lastLocation' | 'readVolumes'>, Pick<ActionTools, 'nodeHost'> {
+  /** Not needed for a deploy, which proposes its `projectServices`. */
+  readonly leftOutMounts?: ActionTools['leftOutMounts'] | undefined
   readonly state: ClusterState
   readonly signal: AbortSignal
   /** True if a rule makes the change. Nobody reads its warnings, so some of them become refusals. */

@@ -5,9 +5,9 @@ import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
 import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
-import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
 import { stub } from '../../../testing/stub.ts'
-import type { ProjectService } from '../../core/actions/proposal.ts'
+import type { ProjectService, Proposal } from '../../core/actions/proposal.ts'
 import type { Host } from '../../core/hosts/host.ts'
 
 beforeAll(startFastClock)
@@ -29,18 +29,28 @@ interface Scenario extends Partial<ProjectService> {
   readonly delayMs?: number
   /** The path of a volume that the image declares. */
   readonly anonymous?: string
+  /** The seconds after which the task's health check passed. */
+  readonly healthyAfter?: number
+  /** Why the task with the files stopped. */
+  readonly stoppedBy?: 'crash' | 'update'
+  /** An action other than a deploy, for a project that leaves out `/app`. */
+  readonly action?: (service: ProjectService) => Proposal
 }
 
-/** @param files paths as in `docker diff`, with `A`, `C` or `D`. `empty` has no content, and `old` no new content. */
-async function check(
-  files: readonly string[],
-  { isUnreachable, delayMs = 0, anonymous, ...changes }: Scenario,
-) {
+const node = sampleNode({ id: 'n1', hostname: 'node1' })
+const SECONDS: Record<string, number> = { old: -5, start: 20, late: 90 }
+
+/**
+ * @param files paths as in `docker diff`, with `A`, `C` or `D`. `empty` has no content, and `SECONDS` has the times
+ * at which a path was written. By default, that was an hour after the start.
+ */
+async function check(files: readonly string[], scenario: Scenario) {
+  const { isUnreachable, delayMs = 0, anonymous, healthyAfter, stoppedBy, action, ...changes } = scenario
   const entries = files.map((line) => line.split(' '))
-  const diff = entries.flatMap(([kind = '', path = '']) => [
-    { Path: posix.dirname(path), Kind: 0 },
-    { Path: path, Kind: 'CAD'.indexOf(kind) },
-  ])
+  const diff = [
+    ...entries.map(([, path = '']) => ({ Path: posix.dirname(path), Kind: 0 })),
+    ...entries.map(([kind = '', path = '']) => ({ Path: path, Kind: 'CAD'.indexOf(kind) })),
+  ]
   const service = {
     id: 's1',
     name: 'web',
@@ -51,39 +61,59 @@ async function check(
     leftOutBefore: [],
     ...changes,
   }
-  const task = {
-    ID: 't1',
+  const at = (seconds: number) => new Date(CREATED_MS + seconds * 1000).toISOString()
+  const taskOf = (ContainerID: string, State: string, seconds: number, ForceUpdate = 0) => ({
+    ID: ContainerID,
     ServiceID: 's1',
     NodeID: 'n1',
-    CreatedAt: new Date(CREATED_MS).toISOString(),
-    Status: { State: 'running', ContainerStatus: { ContainerID: 'c1' } },
-    Spec: service.before.TaskTemplate,
-  }
-  const fake = await fakeEngine(async ({ path, query }) => {
-    if (path === '/tasks') return { body: [task] }
+    CreatedAt: at(seconds),
+    Status: { State, Timestamp: at(healthyAfter ?? 0), ContainerStatus: { ContainerID } },
+    Spec: { ...service.before.TaskTemplate, ForceUpdate },
+  })
+  const tasks = stoppedBy
+    ? [taskOf('c1', 'failed', 0), taskOf('c2', 'running', 7200, Number(stoppedBy === 'update'))]
+    : [taskOf('c1', 'running', 0)]
+  const fake = await fakeEngine(async ({ method, path, query }) => {
+    if (path === '/tasks') return { body: tasks }
+    if (path === '/services') return { body: [{ ID: 's1', Version: { Index: 1 }, Spec: service.before }] }
     if (path === '/containers/c1/changes') {
       await new Promise((resolve) => setTimeout(resolve, delayMs))
       return { body: diff.length === 0 ? null : diff }
     }
+    if (path === '/containers/c1/json')
+      return {
+        body: { State: { StartedAt: at(0), Health: healthyAfter && {} }, Config: { WorkingDir: '/app' } },
+      }
     if (path === '/containers/json')
       return {
         body: [{ Id: 'c1', Mounts: anonymous ? [{ Name: 'a'.repeat(64), Destination: anonymous }] : [] }],
       }
     if (path !== '/containers/c1/archive') return { body: [] }
-    const flag = entries.find(([, each]) => each === query.get('path'))?.[2]
+    const flag = entries.find(([, each]) => each === query.get('path'))?.[2] ?? ''
     if (flag === 'gone') return errorResponse(404, 'Could not find the file')
+    const stat = {
+      name: 'file',
+      size: Number(flag !== 'empty'),
+      mode: 0o644,
+      mtime: at(SECONDS[flag] ?? 3600),
+    }
+    if (method === 'HEAD') return { headers: { 'X-Docker-Container-Path-Stat': btoa(JSON.stringify(stat)) } }
     const tar = pack()
-    const mtime = new Date(CREATED_MS + (flag === 'old' ? -5000 : 5000))
-    tar.entry({ name: 'file', mtime }, Buffer.alloc(flag === 'empty' ? 0 : 1))
+    tar.entry({ name: 'file' }, 'content')
     tar.finalize()
     return { body: await buffer(tar) }
   })
   onTestFinished(() => fake.close())
   const { problems } = await checkProposal(
-    { services: [service], projectServices: [service] },
+    action?.(service) ?? { services: [service], projectServices: [service] },
     {
       engine: fake.engine,
-      state: sampleState({ nodes: [sampleNode({ id: 'n1', hostname: 'node1' })] }),
+      state: sampleState({
+        nodes: [node],
+        services: [sampleService({ id: 's1', name: 'web', stack: 'shop' })],
+        tasks: [sampleTask({ serviceId: 's1', nodeId: 'n1' })],
+      }),
+      leftOutMounts: async () => new Map([['web', ['/app']]]),
       nodeHost: async () =>
         isUnreachable
           ? Promise.reject(new Error('no route'))
@@ -93,6 +123,8 @@ async function check(
   const results = problems.map((each) => `${each.harm ? 'refuses' : 'warns'} ${each.code}`)
   return { problems, results, asksNode: fake.requests.some(({ path }) => path.startsWith('/containers/')) }
 }
+
+const collected = [...Array(300).keys()].map((n) => `A /app/static/admin/${n}.png start`)
 
 it.each<[string, string[], Scenario]>([
   ['an upload at a path that gets a volume', ['A /app/media/a.png'], getsVolume],
@@ -115,20 +147,41 @@ it.each<[string, string[], Scenario]>([
     ['A /app/a.db'],
     { ...code, restarts: false, after: specOf([], { Replicas: 0 }) },
   ],
-])('refuses to delete %s', async (_, files, scenario) => {
-  expect((await check(files, scenario)).results).toEqual(['refuses plan.containerFiles'])
-})
-
-it.each<[string, string[], Scenario]>([
-  ['another file in left-out code', ['A /app/report.pdf'], code],
-  ['another file, if the mount is unknown', ['A /srv/avatars/a.png'], unknown],
+  ['another file in left-out code', ['A /app/notes.txt'], code],
+  ['a changed file in left-out code', ['C /app/todos.json'], code],
+  ['an upload, if the mount is unknown', ['A /srv/avatars/a.png'], unknown],
   [
     'files that a read-only mount replaces',
     ['A /app/media/a.png'],
     { after: specOf([{ ...volume, ReadOnly: true }]) },
   ],
-])('only warns about %s', async (_, files, scenario) => {
-  expect((await check(files, scenario)).results).toEqual(['warns plan.containerFiles'])
+  ['a database from the start', ['A /app/a.db start'], { ...code, healthyAfter: 30 }],
+  ['an early upload, without a health check', ['A /app/uploads/a start'], code],
+  ['an early picture, without a health check', ['A /app/public/a.jpg start'], code],
+  ['a file from just after the health check', ['A /app/a.txt start'], { ...code, healthyAfter: 5 }],
+  ['an unpacked file', ['A /app/themes/a.css old'], code],
+  ['one file among those from the start', [...collected, 'A /app/static/admin/new.css'], code],
+  ['the files of a crashed task', ['A /app/a.txt'], { ...code, stoppedBy: 'crash' }],
+])('refuses to delete %s', async (_, files, scenario) => {
+  expect((await check(files, scenario)).results).toEqual(['refuses plan.containerFiles'])
+})
+
+const scaleTo = (Replicas: number) => (service: ProjectService) => ({
+  services: [
+    { ...service, restarts: false, before: specOf([], { Replicas: 2 }), after: specOf([], { Replicas }) },
+  ],
+})
+
+it.each<[string, Scenario['action'] & {}, boolean]>([
+  ['a restart', (service) => ({ services: [service] }), true],
+  ['a removal', () => ({ removedIds: ['s1'] }), true],
+  ['a drain', () => ({ node: { after: { ...node, availability: 'drain' } } }), true],
+  ['scaling down', scaleTo(1), true],
+  ['scaling up', scaleTo(3), false],
+  ['pausing the node', () => ({ node: { after: { ...node, availability: 'pause' } } }), false],
+])('checks whether %s deletes files', async (_, action, isRefused) => {
+  const { results, asksNode } = await check(['A /app/a.txt'], { action })
+  expect([results, asksNode]).toEqual([isRefused ? ['refuses plan.containerFiles'] : [], isRefused])
 })
 
 it.each<[string, string[], Scenario]>([
@@ -145,7 +198,17 @@ it.each<[string, string[], Scenario]>([
   ],
   ['empty folders and mount points', ['A /app/media/2027 empty'], getsVolume],
   ['a file that is gone by now', ['A /app/media/part gone'], getsVolume],
-  ['deleted or changed code', ['D /app/a.db', 'C /app/main.py'], code],
+  ['deleted code, or code with another owner', ['D /app/a.db', 'C /app/main.py old'], code],
+  ['the files from the start', [...collected, 'C /app/static/admin start', 'A /app/env.js start'], code],
+  ['the files from a slow start', ['A /app/media/default.png late'], { ...code, healthyAfter: 120 }],
+  ['files that the start copied', ['A /app/public/a.css old', 'C /app/public start'], code],
+  [
+    'what frameworks write later',
+    ['A /app/.next/server/a.html', 'A /app/storage/framework/views/a.php'],
+    code,
+  ],
+  ['an unremarkable file, if the mount is unknown', ['A /opt/tool/state.json'], unknown],
+  ['a task that an update replaced', ['A /app/a.txt'], { ...code, stoppedBy: 'update' }],
   ['a database that was only opened', ['C /app/a.db old', 'A /app/a.db-wal empty', 'A /app/a.db-shm'], code],
   ['files at other paths', ['A /application/a.db'], code],
   [

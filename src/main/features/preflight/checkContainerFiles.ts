@@ -1,42 +1,87 @@
 // Protects the files that a project's task has written to its container, at a path where Compose mounts a folder.
 import { posix } from 'node:path'
-import { isDatabaseFile } from '../../../shared/databases/databaseFiles.ts'
-import { isCacheTarget, listMarked } from '../../../shared/storage/classifyMount.ts'
+import { isDatabaseFile, withoutLogSuffix } from '../../../shared/databases/databaseFiles.ts'
+import { listMarked } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import type { ProjectService } from '../../core/actions/proposal.ts'
+import { isSpecChange, type ProjectService, type ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import { nodeNames, type MountedTask } from '../services/index.ts'
+import { nodeNames, readServices, replicaCount, summarizeSpec, toSpecChange } from '../services/index.ts'
 import { asDataLoss, warning, type Check, type Facts, type Problem } from './check.ts'
-import { stopsTasks } from './checkDatabases.ts'
 import { findAnonymousData } from './findAnonymousData.ts'
-import { findWrittenFile, listChangedPaths } from './findContainerFiles.ts'
+import { findWrittenFiles, listTaskContainers, type TaskContainer } from './findContainerFiles.ts'
 
 export const CONTAINER_FILES_CODE = 'plan.containerFiles'
 /** With the containerd store, Docker compares the whole image with the container. */
 const TIMEOUT_MS = 60_000
 /** Applies to the connection if an unreachable node is only a warning. */
 const SHORT_TIMEOUT_MS = 5000
-/** Files that programs recreate. Matches a path relative to the mount. */
-const GENERATED =
-  /\/(?:__pycache__|node_modules|(?:[^/]*[._-])?caches?)\/|\.(?:pyc|pid)$|-shm$|\/celerybeat-schedule[^/]*$/i
-/** Applies if the mount's target is unknown. */
-const SYSTEM_PATH =
-  /^\/(?:etc|tmp|run|usr\/(?:local\/)?lib|var\/(?:run|tmp|log)|(?:root\/|home\/[^/]+\/)?\.[^/]+)\//
 
-export const checkContainerFiles: Check = async (_, facts) => {
-  const found = facts.projectServices.map(async (service) => {
-    const targets = listTargets(service)
-    if (targets.length === 0 || !(await stopsTasks(service, facts))) return []
-    const tasks = await facts.readRunningTasks(service)
-    const problems = (await Promise.all(tasks.map((task) => checkTask(service, task, targets, facts)))).flat()
-    const mereWarning = problems.find(({ harm }) => harm === undefined)
-    return problems.filter((each) => each.harm !== undefined || each === mereWarning)
-  })
+export const checkContainerFiles: Check = async (proposed, facts) => {
+  const found = [...facts.projectServices, ...(await findProjectServices(proposed, facts))].map(
+    async (service) => {
+      const targets = listTargets(service)
+      if (targets.length === 0 || !mayStopTasks(service, facts)) return []
+      const tasks = (await listTaskContainers(facts.engine, service.id, facts.signal)).filter(
+        (task) => stopsAll(service) || (task.isRunning && mustLeave(service, task.nodeId, facts)),
+      )
+      const problems = (
+        await Promise.all(tasks.map((task) => checkTask(service, task, targets, facts)))
+      ).flat()
+      const mereWarning = problems.find(({ harm }) => harm === undefined)
+      return problems.filter((each) => each.harm !== undefined || each === mereWarning)
+    },
+  )
   return (await Promise.all(found)).flat()
+}
+
+/** Swarm chooses which tasks a lower replica count stops. */
+const stopsAll = ({ restarts, before, after }: ProposedService): boolean =>
+  restarts || (replicaCount(after) ?? 0) < (replicaCount(before ?? after) ?? 0)
+
+function mustLeave({ after }: ProposedService, nodeId: string, { nodes }: Facts): boolean {
+  const node = nodes.get(nodeId)
+  return (
+    !!node && (node.availability === 'drain' || !meetsConstraints(node, summarizeSpec(after).constraints))
+  )
+}
+
+const mayStopTasks = (service: ProposedService, facts: Facts): boolean =>
+  stopsAll(service) ||
+  [...facts.state.tasks.values()].some(
+    ({ serviceId, nodeId }) => serviceId === service.id && mustLeave(service, nodeId ?? '', facts),
+  )
+
+/** Finds the services with left-out mounts that an action other than a deploy changes, removes or evicts. */
+async function findProjectServices(
+  proposed: readonly ProposedService[],
+  facts: Facts,
+): Promise<ProjectService[]> {
+  const { state, nodes, removedIds, leftOutMounts, signal } = facts
+  if (leftOutMounts === undefined) return []
+  const changes = proposed.filter(isSpecChange).filter((each) => mayStopTasks(each, facts))
+  const evicted = [...state.tasks.values()].flatMap(({ serviceId, nodeId, phase }) =>
+    phase === 'running' && nodes.get(nodeId ?? '') !== state.nodes.get(nodeId ?? '') ? serviceId : [],
+  )
+  const ids = new Set([...changes.map(({ id }) => id), ...removedIds, ...evicted])
+  const services = [...ids].flatMap((id) => state.services.get(id) ?? [])
+  const stacks = new Set(services.flatMap(({ stack }) => stack ?? []))
+  const byStack = await Promise.all([...stacks].map((stack) => leftOutMounts(stack, signal)))
+  const leftOut = new Map(byStack.flatMap((each) => [...each]))
+  const unread = services.filter(
+    ({ id, name }) => leftOut.has(name) && !changes.some((each) => each.id === id),
+  )
+  const others = await readServices(
+    unread.map(({ id }) => id),
+    facts,
+  )
+  return [...changes, ...others.map((each) => ({ ...toSpecChange(each), restarts: removedIds.has(each.ID) }))]
+    .filter(({ name }) => leftOut.has(name))
+    .map((each) => ({ ...each, leftOut: [], leftOutBefore: leftOut.get(each.name) ?? [] }))
 }
 
 /** Omits anonymous volumes, which do not outlast their task. */
@@ -65,8 +110,6 @@ function listTargets(service: ProjectService): string[] {
     .toSorted((a, b) => b.length - a.length)
 }
 
-const withoutLogSuffix = (path: string): string => path.replace(/-(?:wal|journal)$/, '')
-
 const findWritableMount = ({ TaskTemplate }: ServiceSpec, target: string) =>
   TaskTemplate?.ContainerSpec?.Mounts?.find(
     ({ Source, Target, ReadOnly }) => Source && !ReadOnly && cleanPath(Target ?? '') === target,
@@ -74,55 +117,48 @@ const findWritableMount = ({ TaskTemplate }: ServiceSpec, target: string) =>
 
 async function checkTask(
   service: ProjectService,
-  task: MountedTask,
+  task: TaskContainer,
   targets: readonly string[],
   facts: Facts,
 ): Promise<Problem[]> {
   const { name, after } = service
-  const node = nodeNames([task.nodeId], facts.nodes)
+  if (!task.isRunning && facts.state.nodes.get(task.nodeId)?.state !== 'ready') return []
+  const container = { id: task.containerId.slice(0, 12), node: nodeNames([task.nodeId], facts.nodes) }
   const signal = withTimeout(facts.signal, TIMEOUT_MS)
-  const mustCheck = service.hadFilesAtRisk === true || targets.some((each) => findWritableMount(after, each))
+  const getsMount = (target: string) => findWritableMount(after, target) !== undefined
+  const mustCheck = service.hadFilesAtRisk === true || targets.some(getsMount)
   const connecting = mustCheck ? signal : withTimeout(signal, SHORT_TIMEOUT_MS)
-  const problems: Problem[] = []
   try {
     const engine = await (await facts.nodeHost(task.nodeId, connecting)).engine(connecting)
-    const ignored = listIgnoredPaths(service)
-    const changes = (await listChangedPaths(engine, task.containerId, signal)).filter(
-      ({ path }) => !ignored.some((each) => isWithin(withoutLogSuffix(path), each)),
+    const files = await findWrittenFiles(
+      engine,
+      task,
+      { targets, ignored: listIgnoredPaths(service), getsMount },
+      signal,
     )
-    const byTarget = Map.groupBy(changes, ({ path }) => targets.find((each) => isWithin(path, each)))
-    for (const target of targets) {
-      const relative = (path: string): string => `/${posix.relative(target, path)}`
-      const candidates = (byTarget.get(target) ?? []).filter(
-        ({ path }) => !GENERATED.test(relative(path)) && !(target === '/' && SYSTEM_PATH.test(path)),
-      )
-      const find = (matches: (change: (typeof changes)[number]) => boolean) =>
-        findWrittenFile(engine, task, candidates.filter(matches), signal)
-      const getsMount = findWritableMount(after, target) !== undefined
-      const file =
-        (await find(({ path }) => isDatabaseFile(path))) ??
-        (await find(({ path, isAdded }) => getsMount || (isAdded && !isCacheTarget(relative(path)))))
-      // Docker's list omits the content of a volume that the image declares.
-      const volumes = [{ containerId: task.containerId, named: [] }]
-      const [anonymous] =
-        file === undefined && getsMount
-          ? await findAnonymousData(engine, volumes, (_, each) => isWithin(each, target), signal)
-          : []
-      const path = file ?? anonymous?.target
-      if (path === undefined) continue
-      const problem = describeFiles(service, { id: task.containerId.slice(0, 12), node }, target, path)
-      problems.push(getsMount || isDatabaseFile(path) ? asDataLoss(problem) : problem)
-    }
-    return problems
+    // Docker's list omits the content of a volume that the image declares.
+    const findTarget = (path: string) => targets.find((each) => getsMount(each) && isWithin(path, each))
+    const volumes = targets.some(getsMount) ? [{ containerId: task.containerId, named: [] }] : []
+    if (volumes.length > 0)
+      for (const { target } of await findAnonymousData(
+        engine,
+        volumes,
+        (_, each) => !!findTarget(each),
+        signal,
+      ))
+        files.push({ path: target, target: findTarget(target) ?? target, folder: target })
+    return [...Map.groupBy(files, ({ target }) => target)].map(([target, [file]]) =>
+      asDataLoss(describeFiles(service, container, target, file?.path ?? target)),
+    )
   } catch {
     facts.signal.throwIfAborted()
     const problem = warning(
       'plan.containerUnchecked',
       name,
-      `Swarmdeck could not check whether ${name} on ${node} has written files below ${formatList(targets)}. This deploy would delete such files.`,
-      `To list them, run docker diff ${task.containerId.slice(0, 12)} on ${node}. To copy them, use docker cp. To let Swarmdeck check, add the node to ~/.ssh/known_hosts.`,
+      `Swarmdeck could not check whether ${name} on ${container.node} has written files below ${formatList(targets)}. This change would delete such files.`,
+      `To list them, run docker diff ${container.id} on ${container.node}. To let Swarmdeck check, add the node to ~/.ssh/known_hosts.`,
     )
-    return [...problems, mustCheck ? asDataLoss(problem) : problem]
+    return [mustCheck ? asDataLoss(problem) : problem]
   }
 }
 
@@ -160,7 +196,7 @@ function describeFiles(
   return warning(
     CONTAINER_FILES_CODE,
     name,
-    `This deploy would delete the files that ${name} has written to ${path} in its container ${id} on ${node}${file === path ? '' : `, such as ${file}`}.`,
+    `This change would delete the files that ${name} has written to ${path} in its container ${id} on ${node}${file === path ? '' : `, such as ${file}`}.`,
     [
       ...steps,
       ...(mount

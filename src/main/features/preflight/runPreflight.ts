@@ -33,6 +33,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     mayCreateFolders: proposal.mayCreateFolders === true,
     removedIds: new Set(proposal.removedIds),
     projectServices: proposal.projectServices ?? [],
+    leftOutMounts: proposal.projectServices ? undefined : context.leftOutMounts,
     readRunningTasks: createTaskReader(context),
   }
   const found = await runChecks(services, facts)
@@ -43,6 +44,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     ...facts,
     nodes: context.state.nodes,
     projectServices: [],
+    leftOutMounts: undefined,
     assessments: [],
     isPreview: false,
   })
@@ -66,6 +68,7 @@ export async function createPreflightContext(
     isUnattended: tools.caller.ruleId !== undefined,
     isViewer: tools.caller.access?.role === 'viewer',
     lastLocation,
+    leftOutMounts: tools.leftOutMounts,
     nodeHost: (nodeId, each) => tools.nodeHost(nodeId, each),
     readVolumes: (names, nodeIds) => tools.findVolumes(names, nodeIds, signal),
     lookUpImage: async (image) =>
@@ -89,7 +92,7 @@ async function withLookup(service: ProposedService, context: PreflightContext): 
 const keyOf = ({ code, item, message }: Problem): string => `${code} ${item} ${message}`
 
 async function runChecks(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
-  if (services.length === 0 && facts.nodes === facts.state.nodes) return []
+  if (services.length + facts.removedIds.size === 0 && facts.nodes === facts.state.nodes) return []
   return (await Promise.all(CHECKS.map(async (check) => check(services, facts)))).flat()
 }
 

@@ -97,6 +97,9 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
 }
 
 export const remove = defineAction<'service.remove'>({
+  propose: async ({ service }, { engine, signal }) => ({
+    removedIds: [(await readService(engine, service, signal)).ID],
+  }),
   preview: (action, context) => previewServiceAction(action, context, removePreview),
   run: async (action, context) => {
     const { engine, tools, signal } = context

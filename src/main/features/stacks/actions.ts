@@ -35,6 +35,10 @@ const restore = defineAction<'stack.restore', StackActionTools>({
 })
 
 const remove = defineAction<'stack.remove', StackActionTools>({
+  propose: async ({ stack }, { tools, signal }) => {
+    const { services } = await tools.clusterState(signal)
+    return { removedIds: [...services.values()].flatMap((each) => (each.stack === stack ? each.id : [])) }
+  },
   preview: (action, { engine, tools, signal }) =>
     stackRemovalPreview(engine, () => tools.clusterState(signal), action, tools, signal),
   run: (action, { engine, tools, signal }) => removeStack(engine, action, tools, signal),

@@ -31,6 +31,8 @@ import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevisio
 import { watchUnfinishedDeploys } from './revisions/unfinishedDeploys.ts'
 import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { listLeftOutMounts } from './plan/listProjectServices.ts'
+import { syncStacks } from './sharedHistory/syncStacks.ts'
 import { listKeptImages } from './revisions/keptImages.ts'
 import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
@@ -41,7 +43,7 @@ export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
 export { getSavedVariables, hasAllValues } from './revisions/inheritedVariables.ts'
 export { seedDemoRevisions } from './revisions/demoRevisions.ts'
-export { syncStacks } from './sharedHistory/syncStacks.ts'
+export { syncStacks }
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 export { deployPlan } from './deploy/deployStack.ts'
 export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.ts'
@@ -192,7 +194,14 @@ export function createStacksFeature(
     actions: bindTools(stackActions, (tools): StackActionTools => ({ ...tools, stacks })),
     tools: ({
       id,
-    }: ActionTools['connection']): Pick<ActionTools, 'stackFile' | 'findVolumes' | 'keptImages'> => ({
+    }: ActionTools['connection']): Pick<
+      ActionTools,
+      'stackFile' | 'findVolumes' | 'keptImages' | 'leftOutMounts'
+    > => ({
+      leftOutMounts: async (stack, signal) => {
+        await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })
+        return listLeftOutMounts(stacks.revisions.list(clusters.snapshot(id)?.info?.swarmId ?? '', stack))
+      },
       keptImages: async (signal) => {
         const { info, services } = await clusters.get(id).feed.synced(signal)
         const swarmId = info?.swarmId ?? ''

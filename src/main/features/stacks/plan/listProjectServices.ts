@@ -2,7 +2,8 @@
 import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isSpecChange, type ProjectService, type Proposal } from '../../../core/actions/proposal.ts'
-import type { LiveRevisions } from '../revisions/runningRevisions.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { listSinceLastSuccess, type LiveRevisions } from '../revisions/runningRevisions.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 
 export function listProjectServices(
@@ -26,6 +27,17 @@ export function listProjectServices(
     const earlier = next?.translator ? deployed?.leftOut[key] : listLeftOut(deployed, key)
     return { ...service, leftOut: listLeftOut(next, key), leftOutBefore: earlier ?? [] }
   })
+}
+
+/** By service name. After a failed deploy, a service may run any revision since the last success. */
+export function listLeftOutMounts(history: readonly StoredRevision[]): Map<string, string[]> {
+  const found = new Map<string, string[]>()
+  for (const { revision, document } of listSinceLastSuccess(history))
+    for (const name of Object.keys(document.digests)) {
+      const targets = listLeftOut(readProjectRecord(document.source), name.slice(revision.stack.length + 1))
+      if (targets.length > 0) found.set(name, [...(found.get(name) ?? []), ...targets])
+    }
+  return found
 }
 
 /** Version 0.3 recorded only that it left out a mount, which could be anywhere in any built service. */

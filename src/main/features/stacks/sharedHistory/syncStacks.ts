@@ -12,11 +12,12 @@ export async function syncStacks(
   connectionId: string,
   stacks: readonly (string | null)[],
   signal: AbortSignal,
+  options?: Parameters<SharedHistory['sync']>[3],
 ): Promise<string[]> {
   const failed: string[] = []
   const names = [...new Set(stacks)].filter((stack) => stack !== null)
   await forEachConcurrent(names, MAX_PARALLEL_STACKS, (stack) =>
-    history.sync(connectionId, stack, signal).catch(() => {
+    history.sync(connectionId, stack, signal, options).catch(() => {
       signal.throwIfAborted()
       failed.push(stack)
     }),

@@ -1,0 +1,9 @@
+const DATA_FOLDER =
+  /^(?:uploads?|media|mediafiles|storage|data|instance|attachments|avatars|photos|pictures)$/i
+
+/** Returns the path up to its first folder whose name suggests users' files, such as `public/uploads`. */
+export function findDataFolder(file: string): string | undefined {
+  const folders = file.split('/').slice(0, -1)
+  const index = folders.findIndex((name) => DATA_FOLDER.test(name))
+  return index < 0 ? undefined : folders.slice(0, index + 1).join('/')
+}
