@@ -1,8 +1,10 @@
 // Tests the SSH login with an in-memory socket and fake timers.
+import { connect } from 'node:net'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
+import { getKeyFingerprint, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
 import { logIn, type HopLogin } from './sshHop.ts'
 
 const hop: HopLogin = {
@@ -41,6 +43,31 @@ it.each([
   await vi.advanceTimersByTimeAsync(8000)
   attempt.abort(new AppError('timeout', 'The attempt timed out.'))
   expect(await failure).toMatchObject({ code })
+})
+
+it.each([
+  [120_000, { details: { undecided: true }, hint: expect.stringContaining('stalled for 120 seconds') }],
+  [0, { message: 'Refused.' }],
+])('blames the keys only if the server disconnects at once (%d ms)', async (silenceMs, expected) => {
+  vi.useRealTimers()
+  vi.useFakeTimers({ toFake: ['Date'] })
+  const server = await startSshServer({
+    login: () => {
+      vi.setSystemTime(Date.now() + silenceMs)
+      void server.close()
+    },
+  })
+  onTestFinished(() => server.close())
+  const login: HopLogin['login'] = {
+    ...hop.login,
+    countRejectedKeys: () => 3,
+    next: () => ({ type: 'none', username: 'ann' }),
+  }
+  const target = { ...hop, pinned: getKeyFingerprint(server.hostKeys[0]), login }
+  const socket = connect(server.port, '127.0.0.1')
+  await expect(
+    logIn(target, socket, ['ssh-ed25519'], new AbortController().signal, () => {}),
+  ).rejects.toMatchObject(expected)
 })
 
 it('sends the writes of one tick together', async () => {

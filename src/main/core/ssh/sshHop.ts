@@ -32,6 +32,9 @@ export interface HopLogin {
 /** After this time, the login fails if the server has sent data but no valid SSH banner. */
 const BANNER_TIMEOUT_MS = 6000
 
+/** A server that rejects too many keys disconnects at once. A later disconnect is its LoginGraceTime. */
+const STALLED_AFTER_MS = 20_000
+
 export const ALGORITHM_HINT =
   'In the server’s sshd_config, allow curve25519-sha256 in KexAlgorithms and aes256-gcm@openssh.com in Ciphers.'
 
@@ -66,6 +69,8 @@ export function logIn(
   const address = hostAndPort(hop.host, hop.port, 22)
   let hostKeyError: AppError | KeyTypeMismatchError | null = null
   let authenticating = false
+  let respondedAtMs = Date.now()
+  const getSilenceMs = () => (authenticating ? Date.now() - respondedAtMs : null)
   const { firstLine, hasGreeted } = captureGreeting(sock)
   batchWrites(sock)
   return new Promise<Client>((resolve, reject) => {
@@ -87,7 +92,7 @@ export function logIn(
     // wait forever. A silent server or a slow key exchange is handled by the overall connection timeout.
     const bannerTimer = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
-        fail(toSshError(new Error('no greeting'), false, hop, address, firstLine()))
+        fail(toSshError(new Error('no greeting'), null, hop, address, firstLine()))
     }, BANNER_TIMEOUT_MS)
     client.on('handshake', () => {
       clearTimeout(bannerTimer)
@@ -98,10 +103,10 @@ export function logIn(
     // ignored, because other credentials may still work.
     client.on('error', (error) => {
       if (error.level === 'agent') return
-      fail(hostKeyError ?? toSshError(error, authenticating, hop, address, firstLine()))
+      fail(hostKeyError ?? toSshError(error, getSilenceMs(), hop, address, firstLine()))
     })
     client.on('close', () =>
-      fail(hostKeyError ?? toSshError(new Error('closed'), authenticating, hop, address, firstLine())),
+      fail(hostKeyError ?? toSshError(new Error('closed'), getSilenceMs(), hop, address, firstLine())),
     )
     client.on('change password', () =>
       fail(
@@ -138,6 +143,7 @@ export function logIn(
           return hostKeyError === null
         },
         authHandler: (accepted, partial, next) => {
+          respondedAtMs = Date.now()
           const offer = (method: AnyAuthMethod | false): void => {
             // No methods are left. ssh2 documents `next(false)` for this, but its types do not allow that call.
             if (method === false) fail(hop.login.getError())
@@ -200,9 +206,10 @@ function captureGreeting(sock: Duplex): {
   return { firstLine, hasGreeted: () => /^SSH-/m.test(text) }
 }
 
+/** @param silenceMs the time since the server's last response. Null before the key exchange has finished. */
 function toSshError(
   error: Error & { level?: string; code?: unknown },
-  authenticating: boolean,
+  silenceMs: number | null,
   hop: HopLogin,
   address: string,
   firstLine: string,
@@ -211,13 +218,19 @@ function toSshError(
   if (error.level === 'client-authentication') return hop.login.getError()
   // A silent disconnect has two possible causes: the server rejected too many keys, or it accepted a key but
   // is still booting. The number of rejected keys shows which.
-  if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
+  if (
+    /too many authentication failures/i.test(text) ||
+    (silenceMs !== null && silenceMs < STALLED_AFTER_MS && hop.login.countRejectedKeys() > 2)
+  )
     return hop.login.getError(true)
-  if (authenticating)
+  if (silenceMs !== null)
     return new AppError(
       'ssh.authFailed',
       `${address} closed the connection while Swarmdeck was logging in as ${hop.user}.`,
       {
+        ...(silenceMs >= STALLED_AFTER_MS && {
+          hint: `The login stalled for ${Math.round(silenceMs / 1000)} seconds, so your credentials may be valid. Try again.`,
+        }),
         cause: error,
         details: { hop: hop.index, undecided: true },
       },
