@@ -200,6 +200,14 @@ describe('scanning a local folder', () => {
     expect(times).toEqual([Number(modified), Number(modified), expect.closeTo(Date.now(), -5)])
   })
 
+  it('names a file whose name is not UTF-8, unless it is ignored', { tags: 'linux' }, async () => {
+    const at = folder()
+    writeFileSync(Buffer.from(join(at, 'café.txt'), 'latin1'), '')
+    writeFileSync(join(at, 'valid\uFFFD'), '')
+    await expect(contextFromFolder(at, signal)).rejects.toThrow('caf\uFFFD.txt is not valid UTF-8')
+    expect((await contextFromFolder(at, signal, { ignoreText: 'caf?.txt' })).files).toBe(1)
+  })
+
   it('rejects a missing or empty folder', async () => {
     await expect(contextFromFolder('/nowhere/at/all', signal)).rejects.toMatchObject({
       code: 'input.invalid',

@@ -116,6 +116,13 @@ export async function contextFromFolder(
       if (isSkipped || isUnreadable) ignored++
       if (!shouldVisit || isUnreadable) continue
       yield
+      // Node.js replaces the invalid bytes of a name, and then cannot find the file.
+      if (each.name.includes('\uFFFD') && !lstatSync(fullPath, { throwIfNoEntry: false })) {
+        if (isSkipped) continue
+        throw new AppError('input.invalid', `The name of ${fullPath} is not valid UTF-8.`, {
+          hint: 'Rename it, or exclude it in .dockerignore with ? for each invalid character.',
+        })
+      }
       const stat = lstatSync(fullPath)
       const isExecutable = each.isDirectory() || index.executables?.has(fullPath) === true
       // Use fixed file modes for a Git checkout, so that the image does not depend on the OS or umask.
