@@ -5,9 +5,9 @@ import type { PlanFinding, PlanItem, StackPlan } from '../model/swarm/stack.ts'
 export const preventsStart = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
   code === 'plan.imageMissing' || code === 'plan.noNodeFits' || code === 'plan.hostPathMissing'
 
-/** A successful deploy repeats these findings in its result, because it did not bring the project's new files. */
+/** A successful deploy repeats these findings in its result, because it did not bring all of its revision's files. */
 export const keepsOldFiles = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
-  code === 'plan.volumeStale' || code === 'compose.codeHidden'
+  code === 'plan.volumeStale' || code === 'compose.codeHidden' || code === 'plan.jobOutputStays'
 
 export function getFindingTone(finding: Pick<PlanFinding, 'code' | 'severity'>): 'bad' | 'warn' | 'idle' {
   if (finding.severity === 'error' || preventsStart(finding)) return 'bad'

@@ -56,6 +56,9 @@ export async function planMigrations(
   }
   const services: ComparedService[] = []
   for (const service of compared) services.push(await plan(service))
+  // A change of the domains deploys the newest revision again, and is not a step back.
+  if (isRollback && rollbackTarget.revision.id !== deps.history[0]?.revision.id)
+    findings.push(...findNewerOutput(compared, rollbackTarget, deps.live))
   return { services, findings }
 }
 
@@ -86,6 +89,27 @@ function withoutRun(
     item: { ...idle.item, restarts: false, tasks: 0, note },
     migration: isRollback || lastRun === 'complete' ? 'skipped' : 'running',
   }
+}
+
+/** Names the migrations that the target lacks, or has in another version. An earlier rollback may have scaled one to 0. */
+function findNewerOutput(
+  compared: readonly ComparedService[],
+  { revision }: StoredRevision,
+  live: LiveSwarm,
+): PlanFinding[] {
+  const specs = live.services.flatMap(({ stack, spec }) => (stack === revision.stack ? spec : []))
+  const isSame = (name: string) =>
+    compared.find((each) => each.name === name)?.item.fields.every((field) => field.name === 'replicas')
+  return [...findMigrations(specs)]
+    .filter((name) => !isSame(name))
+    .map((name) => ({
+      severity: 'warning',
+      code: 'plan.jobOutputStays',
+      message: `A rollback does not run or undo the job ${name}, so its output, such as a database schema or copied files, stays at the newer version.`,
+      hint: `To run the job’s older version, deploy the code of revision ${revision.number} instead. To undo a migration, restore a backup.`,
+      item: name,
+      place: null,
+    }))
 }
 
 const checkRollback = (name: string, { revision }: StoredRevision): PlanFinding[] =>

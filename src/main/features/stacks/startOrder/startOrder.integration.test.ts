@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { startDemoEngine } from '../../../../demo/engine.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
-import { connectTestApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
 import { asMigration, orderedStack, waitingFor } from '../../../../testing/stacks/orderedStack.ts'
 import { createProjectFolder } from '../../../../testing/stacks/projectFolder.ts'
@@ -290,13 +290,27 @@ describe('a migration', () => {
     const stack = open('back')
     await stack.deploy(app('1'))
     await stack.deploy(app('2'))
+    const listWarnings = async (number: number) =>
+      (await stack.planRollback(number)).findings.flatMap(({ code, item }) =>
+        item === 'back_migrate' ? code : [],
+      )
+    expect([await listWarnings(1), await listWarnings(2)]).toEqual([['plan.jobOutputStays'], []])
     const rollback = await stack.rollBack(1)
-    expect(formatOperation(rollback)).not.toContain('migrate')
+    expect(listSteps(rollback).join()).not.toContain('migrate')
+    expect(JSON.stringify(rollback.advice)).toContain('does not run or undo the job back_migrate')
     expect(await stack.images()).toMatchObject({ web: 'nginx:1', migrate: 'tool:2' })
     await expectSettled(demo, { staleAdvice: /migrate/ })
-    expect((await stack.planRollback(1)).findings.filter(({ item }) => item === 'back_migrate')).toEqual([])
     expect(await stack.changes(app('2'))).toEqual(['update back_web'])
     expect(await stack.countRuns()).toBe(2)
+  })
+
+  it('is named by a rollback that removes it', async () => {
+    const stack = open('added')
+    await stack.deploy({ db: app('1').db })
+    await stack.deploy(app('2'))
+    expect((await stack.planRollback(1)).findings).toContainEqual(
+      expect.objectContaining({ code: 'plan.jobOutputStays', item: 'added_migrate' }),
+    )
   })
 
   it('is scaled to 0 by a rollback if it has failed or was removed, and runs in the next deploy', async () => {
@@ -309,6 +323,7 @@ describe('a migration', () => {
     await stack.rollBack(1)
     await expectSettled(demo)
     expect(await stack.countRuns()).toBe(0)
+    expect((await stack.planRollback(1)).findings.filter(({ item }) => item === 'undo_migrate')).toEqual([])
     expect(await stack.changes(app('2', 'broken'))).toEqual(['update undo_web', 'update undo_migrate'])
 
     await stack.deploy({ db: app('1').db })
