@@ -7,10 +7,10 @@ import { assertUnchanged } from './applyService.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { networkNames, readLiveSwarm, type LiveSwarm } from '../plan/readLiveSwarm.ts'
 import { proposeDeploy } from '../plan/planServices.ts'
+import { withRemovalNotes } from './pruneLast.ts'
 import { recordDeploy } from './recordDeploy.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { deployInTurn, type AcceptedDeploy, type Preparation, type Turn } from './deployInTurn.ts'
 import { checkReplacement } from '../plan/replacement.ts'
@@ -91,6 +91,11 @@ async function refreshPlan(
   const next = await pending.planAgain?.(signal, builds !== undefined)
   const built = builds?.flatMap(({ services }) => services.map((key) => scopedName(stack, key))) ?? []
   if (next !== undefined) stacks.plans.drop(next.plan.id)
+  // A removal adds no revision, and a build does not hold the lock.
+  if (next !== undefined && hasServices(pending) && !hasServices(next))
+    throw new AppError('engine.conflict', `${stack} was removed after this deploy was requested.`, {
+      hint: 'To create it again, deploy again.',
+    })
   if (
     next === undefined ||
     (!pending.isUnreviewed && listChanges(next, built) !== listChanges(pending, built))
@@ -105,6 +110,9 @@ async function refreshPlan(
   stacks.plans.drop(id)
   return { ...next, isUnreviewed: pending.isUnreviewed }
 }
+
+const hasServices = ({ plan }: PendingPlan): boolean =>
+  plan.items.some(({ kind, verb }) => kind === 'service' && verb !== 'create')
 
 /** @param built the services whose image, with its constraint and platforms, was unknown before the build */
 const listChanges = ({ plan }: PendingPlan, built: readonly string[]): string =>
@@ -171,14 +179,30 @@ export async function startDeploy(
   if (newDomains.length > 0) tools.addAdvice?.({ text: FORWARDED_ADVICE })
   const proxySteps = toProxySteps(pendingPlan.proxySetup, tools)
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
+  const findRevision = (names: readonly string[]) =>
+    tools.stacks.revisions
+      .list(pendingPlan.swarmId, plan.stack)
+      .find(
+        ({ revision, document }) =>
+          revision.outcome === 'converged' && names.every((name) => name in document.digests),
+      )?.revision.number
   return {
     kind: 'started',
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
       run: (steps, stop) => {
-        const updates = runDeploySteps(marked, existingIds, tools, steps, stop, callbacks, proxySteps)
-        const pruned = withPrunedBuilds(withSiteGuard(updates, siteGuard, stop), marked, tools, steps, stop)
+        const updates = runDeploySteps(
+          marked,
+          existingIds,
+          tools,
+          steps,
+          stop,
+          callbacks,
+          proxySteps,
+          siteGuard,
+        )
+        const pruned = withPrunedBuilds(withRemovalNotes(updates, findRevision), marked, tools, steps, stop)
         return withFingerprints(withUnusedRemoved(pruned, marked, tools, steps, stop))
       },
     },

@@ -2,6 +2,7 @@
 // runs them. The steps within a phase run in parallel, as far as the services' start order and ports allow.
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { withSiteGuard, type SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import { runSteps, type Step, type StepsSummary } from '../../../core/actions/steps.ts'
 import { createBatchReader } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
@@ -13,6 +14,7 @@ import { createMigrationWait } from '../startOrder/waitForMigrations.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
 import { confirmSpecs } from './confirmSpecs.ts'
 import { describeOutcome, describeProgress, type DeployProgress } from './deployProgress.ts'
+import { withPruning } from './pruneLast.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
 import { RequestLog } from './requestLog.ts'
 import {
@@ -29,7 +31,7 @@ import { withConversionCheck } from './withConversionCheck.ts'
 export interface DeployRun extends DeployProgress {
   readonly pending: PendingPlan
   readonly tools: Pick<ActionTools, 'logins' | 'nodeHost' | 'createMountFolder'> &
-    Partial<Pick<ActionTools, 'caller'>>
+    Partial<Pick<ActionTools, 'caller' | 'guardSites'>>
   readonly callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onCredentialsChange'>>
   readonly order: ReturnType<typeof orderSteps>
   /** Receives the IDs of new secrets and configs. */
@@ -52,6 +54,7 @@ export function runDeploySteps(
   signal: AbortSignal,
   callbacks: DeployRun['callbacks'] = {},
   [first, last]: readonly [readonly Step[], readonly Step[]] = [[], []],
+  siteGuard?: SiteGuard,
 ): AsyncGenerator<StepStatus> {
   const order = orderSteps(pending)
   const waitReasons = new Map<string, string>()
@@ -78,7 +81,8 @@ export function runDeploySteps(
       `${replacement?.mayBeDown() ? 'The Compose project may be down; undo this deploy to start it again. ' : ''}${run.requests.summarize()}`,
   }
   const updates = withConversionCheck(runSteps(steps, summary, stepTools, signal), replacement, signal)
-  return confirmSpecs(updates, pending, stepTools, signal)
+  const checked = withSiteGuard(confirmSpecs(updates, pending, stepTools, signal), siteGuard, signal)
+  return withPruning(checked, run, stepTools, signal)
 }
 
 /** @param takeDown the steps that stop a Compose project that this deploy replaces */

@@ -59,6 +59,17 @@ test('does not undo a later rollback that it had to wait for', async () => {
   expect(await ada.savedText()).toContain('nginx:1')
 })
 
+test('does not undo a removal that it had to wait for', async () => {
+  const { ada, bob, request } = await start()
+  const action = { kind: 'stack.remove' as const, stack: 'shop', volumes: [] }
+  const finish = await request(ada, 2)
+  const { error } = await finish(() =>
+    bob.app.handlers.actions.run({ connectionId: bob.connectionId, action }, bob.app.context),
+  )
+  expect(error?.message).toContain('shop was removed after this deploy was requested')
+  expect((await (await request(ada, 2))()).state).toBe('converged')
+})
+
 test('replaces an earlier request that finished its build first', async () => {
   const { ada, bob, request } = await start()
   const [first, second] = [await request(ada, 2), await request(bob, 3)]

@@ -119,6 +119,12 @@ describe.skipIf(!canStartLab)('a project on two nodes', { timeout: 400_000 }, ()
     expect(await readVersion()).toBe('[V=5]')
     await Promise.all([up('6'), up('6')])
     expect(await readVersion()).toBe('[V=6]')
+
+    const removed = await startBuild(1, '7')
+    await project.run(0, 'down')
+    await endBuild('7')
+    expect(await removed.output).toContain('race was removed after this deploy was requested')
+    expect(await docker(1, 'service ls -q')).toBe('')
   })
 
   test('deploys a reviewed plan that has builds', async () => {

@@ -169,9 +169,11 @@ function watchService(
   own: WatchOptions,
 ): ProgressPoller {
   const options = { ...own, read, withEvidence: true }
-  const poller = order.awaited.has(name)
-    ? watchUnlessUnschedulable(id, isRollback, options, UNSCHEDULABLE_AFTER_MS)
-    : watchServiceUpdate(id, isRollback, options)
+  // While a step waits, the deploy holds the stack's lock.
+  const poller =
+    order.awaited.has(name) || order.prunedLast.length > 0
+      ? watchUnlessUnschedulable(id, isRollback, options, UNSCHEDULABLE_AFTER_MS)
+      : watchServiceUpdate(id, isRollback, options)
   return {
     ...poller,
     poll: async (...context) => {

@@ -11,6 +11,7 @@ import { portsConflict, publishedPorts } from '../../services/index.ts'
 import type { ImageBuild } from '../build/nameBuilds.ts'
 import { findLiveMarks } from '../revisions/liveMarks.ts'
 import { secretFilesOf } from '../revisions/stripSecretsFromFiles.ts'
+import { canRunBeside } from '../deploy/pruneLast.ts'
 import { checkChanges } from './checkChanges.ts'
 import { compareStack } from './compareStack.ts'
 import { observeSwarm } from './observeSwarm.ts'
@@ -52,6 +53,9 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
   const { folders, findings, dataRisks, outageRisks } = checked
   const portConflictServices = removed.filter((each) =>
     publishedPorts(each.name, each.spec).some((used) => ports.some((port) => portsConflict(used, port))),
+  )
+  const lastServices = removed.filter(
+    (each) => readProjectRecord(source) && services.every((other) => canRunBeside(each, other, deps.state)),
   )
   const live = [...findLiveMarks(deps.history, deps.state, deps.live).keys()].at(-1)
   return {
@@ -100,6 +104,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
     fills: changes.fills,
     removed,
     removedFirst: new Set(portConflictServices.map(({ name }) => name)),
+    removedLast: new Set(lastServices.map(({ name }) => name)),
     projectServices: checked.projectServices,
     digests: collectDigests(services),
   }

@@ -86,6 +86,8 @@ export interface PendingPlan {
   readonly removed: readonly LiveService[]
   /** Services that must be removed first because another service takes over their ports. */
   readonly removedFirst: ReadonlySet<string>
+  /** The removed services that can run until the deploy has succeeded. As with Docker, a plain stack has none. */
+  readonly removedLast?: ReadonlySet<string>
   readonly projectServices?: readonly ProjectService[]
   /** A hash of each field of each service. The hashes are used later to detect manual changes. */
   readonly digests: FieldDigests

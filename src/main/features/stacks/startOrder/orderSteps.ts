@@ -10,9 +10,18 @@ export function orderSteps({ services, ...pending }: PendingPlan) {
   const order = readStartOrder(services.map(({ spec }) => spec))
   const changed = services.filter(({ changes }) => changes)
   const replacedServers = findReplacedServers(pending.removed, changed)
-  const { removedFirst = [], pruned = [] } = Object.groupBy(
+  const {
+    removedFirst = [],
+    pruned = [],
+    prunedLast = [],
+  } = Object.groupBy(
     pending.removed.filter((each) => !replacedServers.includes(each)),
-    ({ name }) => (pending.removedFirst.has(name) ? 'removedFirst' : 'pruned'),
+    ({ name }) =>
+      pending.removedFirst.has(name)
+        ? 'removedFirst'
+        : pending.removedLast?.has(name)
+          ? 'prunedLast'
+          : 'pruned',
   )
   const dependencies = services.filter(
     ({ name, changes, migration }) =>
@@ -48,6 +57,7 @@ export function orderSteps({ services, ...pending }: PendingPlan) {
     replacedServers,
     removedFirst,
     pruned,
+    prunedLast,
     /** In the order in which the steps are listed. */
     changed: groupInPortOrder(changed)
       .flat()

@@ -1,0 +1,93 @@
+// Removes a project's old services only after the rest of the deploy has succeeded, including its site check.
+import { isDeepStrictEqual } from 'node:util'
+import { AppError } from '../../../../shared/errors.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
+import { runSteps } from '../../../core/actions/steps.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { publishedPorts } from '../../services/index.ts'
+import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { LiveService } from '../plan/readLiveSwarm.ts'
+import type { DeployRun } from './deploySteps.ts'
+import { removeServiceStep } from './serviceSteps.ts'
+
+const listRouteLabels = ({ Labels }: ServiceSpec) =>
+  Object.entries(Labels ?? {}).filter(([key]) => /^traefik\.(http|tcp|udp)\./i.test(key))
+const listPorts = (spec: ServiceSpec) => publishedPorts('', spec).map(({ port }) => port)
+
+/** Traefik drops a router that two services define differently, and only one process can listen on a node's port. */
+export function canRunBeside(
+  old: LiveService,
+  { spec, changes }: DesiredService,
+  state: ClusterState,
+): boolean {
+  const [before, after] = [new Map(listRouteLabels(old.spec)), new Map(listRouteLabels(spec))]
+  const sharesRoute = [...before.keys()].some((key) => after.has(key)) && !isDeepStrictEqual(before, after)
+  const sharesPort = listPorts(spec).some((port) => listPorts(old.spec).includes(port))
+  const isOnHost = spec.TaskTemplate?.Networks?.some(({ Target }) => Target === 'host')
+  return (
+    !sharesRoute && !(changes && (sharesPort || (isOnHost && state.services.get(old.id)?.usesHostNetwork)))
+  )
+}
+
+export async function* withPruning(
+  updates: AsyncIterable<StepStatus>,
+  run: DeployRun,
+  tools: StepTools,
+  stop: AbortSignal,
+): AsyncGenerator<StepStatus> {
+  const { pending, order, requests } = run
+  const removals = order.prunedLast.map((each) => removeServiceStep(run, each))
+  for await (const status of updates) {
+    if (status.state !== 'converged' || removals.length === 0) {
+      const state = status.state === 'running' ? 'waiting' : 'skipped'
+      const later = removals.map(({ title, facts }) => ({ title, facts, state, detail: '' }) as const)
+      yield { ...status, steps: [...status.steps, ...later] }
+      continue
+    }
+    // An old service with the same domain may have responded to the first check.
+    const services = [...pending.services, ...order.prunedLast].map(({ name }) => name)
+    const guard = await run.tools.guardSites?.({ services, neverRollBack: true }, stop)
+    const summary = { done: () => status.detail, describeState: () => requests.summarize() }
+    for await (const next of withSiteGuard(runSteps(removals, summary, tools, stop), guard, stop)) {
+      const detail = [...new Set(next.detail.split('. '))].join('. ')
+      yield { ...status, ...next, detail, steps: [...status.steps, ...next.steps] }
+    }
+  }
+}
+
+/** Adds to a failure which old services are gone, how to restore them, and which remain. */
+export async function* withRemovalNotes(
+  updates: AsyncIterable<StepStatus>,
+  findRevision: (services: readonly string[]) => number | undefined,
+): AsyncGenerator<StepStatus> {
+  let steps: StepStatus['steps'] = []
+  const list = (wanted: string) =>
+    steps.flatMap(
+      ({ state, facts }) => (facts?.outcome === 'removed' && state === wanted && facts.services) || [],
+    )
+  const describe = (): string => {
+    const [gone, kept] = [list('done'), list('skipped')]
+    const revision = findRevision(gone)
+    const remedy = revision === undefined ? 'deploy the earlier files' : `roll back to revision ${revision}`
+    return [
+      kept.length > 0
+        ? `. Not removed: ${formatList(kept)}. If an old service blocks a new one, remove it first`
+        : '',
+      gone.length > 0 ? `. Already removed: ${formatList(gone)}. To undo that, ${remedy}` : '',
+    ].join('')
+  }
+  try {
+    for await (const status of updates) {
+      steps = status.steps
+      const hasFailed = status.state !== 'running' && status.state !== 'converged'
+      yield hasFailed ? { ...status, detail: status.detail + describe() } : status
+    }
+  } catch (error) {
+    if (!(error instanceof AppError) || list('done').length === 0) throw error
+    const message = `${error.message.replace(/\.$/, '')}${describe()}.`
+    throw AppError.fromData({ ...error.toData(), message })
+  }
+}
