@@ -121,7 +121,7 @@ describe.skipIf(!canStartLab)('a project on two nodes', { timeout: 400_000 }, ()
     expect(await readVersion()).toBe('[V=6]')
 
     const removed = await startBuild(1, '7')
-    await project.run(0, 'down')
+    await project.run(0, 'down --yes')
     await endBuild('7')
     expect(await removed.output).toContain('race was removed after this deploy was requested')
     expect(await docker(1, 'service ls -q')).toBe('')

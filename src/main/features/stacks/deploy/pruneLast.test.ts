@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
+import { stub } from '../../../../testing/stub.ts'
+import type { SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { parseLiveService } from '../plan/readLiveSwarm.ts'
+import { runDeploySteps } from './deploySteps.ts'
+
+it.each([
+  ['converged', 'converged', 'converged', true],
+  ['failed', 'converged', 'failed', false],
+  ['converged', 'failed', 'failed', true],
+] as const)(
+  'checks the sites before (%s) and after (%s) a removal',
+  async (before, after, state, isRemoved) => {
+    const swarm = new MemorySwarm()
+    const pending = stub<PendingPlan>({
+      plan: { stack: 'shop', items: [], folders: [] },
+      networks: [],
+      listedNetworks: [],
+      objects: [],
+      services: [],
+      removed: [parseLiveService(swarm.add('old', { image: 'web:1' }))],
+      removedFirst: new Set(),
+      removedLast: new Set(['old']),
+    })
+    const toGuard = (verdict: typeof before): SiteGuard =>
+      async function* () {
+        yield 'Checking'
+        return { state: verdict, detail: '' }
+      }
+    const { tools, signal } = swarm.context()
+    const guarded = { ...tools, guardSites: async () => toGuard(after) }
+    const ids = { secrets: {}, configs: {} }
+    const updates = runDeploySteps(pending, ids, guarded, swarm.steps, signal, {}, [[], []], toGuard(before))
+    const last = (await swarm.settle(Array.fromAsync(updates))).at(-1)
+    expect([last?.state, swarm.events.includes('stop old')]).toEqual([state, isRemoved])
+  },
+)
