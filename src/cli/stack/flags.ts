@@ -45,11 +45,16 @@ const projectFlags: readonly Flag[] = [
   { name: 'project-name', short: 'p', value: 'NAME', help: 'name of the stack' },
   envFileFlag,
 ]
+const conflictFlags: readonly Flag[] = [
+  { name: 'keep-file', value: 'PATH', help: 'keep the app’s version of a changed file; repeatable' },
+  { name: 'replace-file', value: 'PATH', help: 'replace it with the project’s version; repeatable' },
+]
 const upFlags: readonly Flag[] = [
   ...projectFlags,
   { name: 'profile', value: 'NAME', help: 'profile to enable, or none; repeatable' },
   { name: 'dry-run', help: 'show the plan, and build and change nothing' },
   { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
+  ...conflictFlags,
   { name: 'domain', value: 'SERVICE=NAME', help: 'give a service a domain with HTTPS, or none; repeatable' },
   { name: 'email', value: 'ADDRESS', help: 'email for Let’s Encrypt, if the swarm has no Traefik' },
   { name: 'registry', value: 'PREFIX', help: 'push built images to a registry, or none' },
@@ -114,7 +119,7 @@ export const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
   plan: [...fileFlags, { name: 'exit-code', help: 'exit with code 2 if there are changes' }, ...commonFlags],
   deploy: [...fileFlags, ...deployFlags, ...commonFlags],
   history: [...projectFlags, ...commonFlags],
-  rollback: [registryAuthFlag, ...deployFlags, ...projectFlags, ...commonFlags],
+  rollback: [registryAuthFlag, ...conflictFlags, ...deployFlags, ...projectFlags, ...commonFlags],
   status: commonFlags,
 }
 const operandsByVerb: Record<StackVerb, string> = {

@@ -1,6 +1,7 @@
 // Formats a plan as a diff. The planner has already masked the secret values.
 import { withoutBuildFields } from '../../shared/compose/builtImages.ts'
 import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
+import { shellQuote } from '../../shared/text/shellQuote.ts'
 import { capitalize } from '../../shared/text/strings.ts'
 import type { Line } from './terminal.ts'
 
@@ -10,11 +11,14 @@ const marks = {
   replace: ['-/+', 'red'],
   remove: ['-', 'red'],
 } as const
+/** A folder's name is the last resort, because `--replace-file` also resets its files that have no conflict. */
+const MAX_NAMED_FILES = 100
 const severityColors = { error: 'red', warning: 'yellow', note: undefined } as const
 
-/** Volumes do not count as changes. A node creates a volume when a task first mounts it, not during a deploy. */
+/** A new volume does not count as a change. A node creates a volume when a task first mounts it, not during a deploy. */
 export const hasChanges = ({ items, builds }: StackPlan): boolean =>
-  builds !== undefined || items.some(({ kind, verb }) => kind !== 'volume' && verb !== 'leave')
+  builds !== undefined ||
+  items.some(({ kind, verb }) => verb !== 'leave' && (kind !== 'volume' || verb === 'update'))
 
 export function formatPlan(plan: StackPlan): (Line | string)[] {
   const count = (...verbs: PlanItem['verb'][]) => plan.items.filter(({ verb }) => verbs.includes(verb)).length
@@ -49,13 +53,35 @@ function formatField({ name, now, after, drift }: PlanField): Line {
   return { text: `    ${mark} ${name}: ${values}${drift ? '  # Overwrites a manual change' : ''}`, color }
 }
 
+/** The options that do what the window offers as buttons. */
+function listRemedies({
+  conflicts,
+  folderChoice,
+}: Pick<PlanFinding, 'conflicts' | 'folderChoice'>): string[] {
+  if (folderChoice !== undefined)
+    return [
+      `--choose ${shellQuote(`${folderChoice}=update`)}  # Update its tracked files in each deploy`,
+      `--choose ${shellQuote(`${folderChoice}=keep`)}  # Never change the files in its volume`,
+    ]
+  if (conflicts === undefined) return []
+  const { folder, paths, canReplace } = conflicts
+  const toOptions = (flag: string) =>
+    (paths.length > MAX_NAMED_FILES ? [folder] : paths).map((path) => `${flag} ${shellQuote(path)}`).join(' ')
+  return [
+    `${toOptions('--keep-file')}  # Keep the volume’s version`,
+    ...(canReplace ? [`${toOptions('--replace-file')}  # Use the project’s version`] : []),
+  ]
+}
+
 export function formatFinding({
   severity,
   message,
-  hint,
+  hint: advice,
   place,
-}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place'>): Line {
+  ...remedies
+}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place' | 'conflicts' | 'folderChoice'>): Line {
   const location = place === null ? '' : ` (${place.file}:${place.line})`
+  const hint = [advice, ...listRemedies(remedies)].filter(Boolean).join('\n')
   return {
     text: `${capitalize(severity)}: ${message}${location}${hint ? `\n  ${hint.replaceAll('\n', '\n  ')}` : ''}`,
     color: severityColors[severity],

@@ -175,6 +175,11 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     envFiles: allValues('env-file'),
     profiles: allValues('profile'),
     choices: allValues('choose'),
+    fileChoices: Object.fromEntries(
+      (['replace', 'keep'] as const).flatMap((choice) =>
+        allValues(`${choice}-file`).map((path) => [path, choice] as const),
+      ),
+    ),
     domains: parse('--domain', domainChanges, parseDomains(allValues('domain'), invalid)),
     email: parse('--email', domainOptions.shape.email, lastValue('email')),
     registry: lastValue('registry'),

@@ -27,6 +27,7 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
       rebuild,
       domains,
       email,
+      fileChoices: options.fileChoices,
       prepareStorage: options.verb === 'up',
       versionObjects: true,
       keepRotatedSecrets: true,
@@ -41,7 +42,7 @@ export async function planRollback(session: Session, { id, stack }: StackRevisio
   const target = { connectionId, stack, revision: id }
   await assertRegistryCredentials(session, (await client.stacks.revision(target)).source)
   return client.stacks.planRevision(
-    { ...target, unreviewed: !canConfirm(session) },
+    { ...target, fileChoices: session.options.fileChoices, unreviewed: !canConfirm(session) },
     { signal: session.startDeadline() },
   )
 }

@@ -1,7 +1,8 @@
 // Takes a project through random changes with `swarmdeck up`, beside the same project under Compose.
 // SEED selects another sequence.
-import { execFileSync } from 'node:child_process'
-import { readdirSync, rmSync } from 'node:fs'
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab } from '../../../e2e/lab/freshLab.ts'
@@ -13,6 +14,10 @@ import {
   staticFiles,
   writeNotesFiles,
 } from '../../testing/compose/notesProject.ts'
+import { openDestination } from '../../testing/backups/labDestination.ts'
+import { libraryFiles, siteFiles } from '../../testing/compose/siteProject.ts'
+import { connectTestApp, formatOperation } from '../../testing/lab/labApp.ts'
+import type { ActionInput } from '../../shared/actions/index.ts'
 import { createProjectFolder, labTerminal, type Files } from '../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../testing/stacks/repositoryFixture.ts'
 
@@ -42,11 +47,11 @@ const toFiles = ({ code, greeting, page, pages, migrations }: Version, port: num
   '.env': `GREETING=${greeting}\nPORT=${port}\nSTATIC_PORT=${port + 1}\n`,
 })
 
-/** Every kind occurs at least four times. */
-function shuffleKinds() {
+/** The kinds occur about equally often. */
+function shuffleKinds<Kind>(kinds: readonly Kind[]) {
   const random = seededRandom(SEED)
   return Array.from({ length: CHANGES }, (_, index) => ({
-    kind: KINDS[index % KINDS.length],
+    kind: kinds[index % kinds.length],
     rank: random.next(),
   }))
     .toSorted((a, b) => a.rank - b.rank)
@@ -144,7 +149,7 @@ test.skipIf(!canStartLab)(
     const releases = [FIRST]
     /** A rollback returns to the live version after a failed deploy, and after another rollback. */
     let [newest, staysLive] = [FIRST, false]
-    for (const [index, kind] of shuffleKinds().entries()) {
+    for (const [index, kind] of shuffleKinds(KINDS).entries()) {
       const number = index + 1
       const step = `seed ${SEED}, change ${number} (${kind})`
       const live = releases.at(-1) ?? FIRST
@@ -186,6 +191,223 @@ test.skipIf(!canStartLab)(
         const copies = await sh(node, `docker volume ls -q -f label=swarmdeck.folder=${folder} | wc -l`)
         expect(Number(copies), `the copies of ${folder} on ${node}`).toBeLessThanOrEqual(MAX_KEPT_VERSIONS)
       }
+  },
+)
+
+const SITE_KINDS = [
+  'edit',
+  'delete',
+  'rename',
+  'variable',
+  'conflict',
+  'killed helper',
+  'killed command',
+  'rollback',
+  'move',
+  'restore',
+] as const
+
+test.skipIf(!canStartLab)(
+  `a mounted folder follows its commits like a clone, through ${CHANGES} changes`,
+  { timeout: 3_600_000 },
+  async () => {
+    const lab = await freshLab({ hosts: 2, managers: 1 })
+    onTestFinished(() => lab.down())
+    const nodes = ['node1', 'node2']
+    const sh = async (node: string, script: string) => (await lab.exec(node, 'sh', '-ec', script)).trim()
+    const send = (input: Buffer, path: string) =>
+      execFileSync(
+        join(import.meta.dirname, '../../../e2e/lab/lab.sh'),
+        ['exec', 'node1', 'sh', '-c', `cat >${path}`],
+        {
+          input,
+          env: { ...process.env, LAB: lab.folder },
+        },
+      )
+    const terminal = labTerminal(lab, [1, 2])
+    const project = createProjectFolder(
+      'site',
+      { ...siteFiles('${PORT:-8080}'), ...libraryFiles(600, 'lib') },
+      terminal,
+    )
+    const colleague = createProjectFolder('site', siteFiles('8080'), terminal)
+    const repository = new TestRepository(project.folder)
+    chmodSync(join(project.folder, 'www/cgi-bin/site'), 0o755)
+    const pages = (number: number) => ({ [`www/pages/${number}/page.html`]: `page ${number}\n` })
+    let commit = repository.commit('Start', pages(0))
+    project.write({ 'www/uploads/local.txt': 'only on the laptop' })
+
+    const keys = nodes.map((node) => ({
+      host: lab.address(node),
+      port: 22,
+      key: readFileSync(join(lab.folder, node, 'host_key.pub'), 'utf8')
+        .split(' ', 2)
+        .join(' '),
+    }))
+    const app = await connectTestApp(
+      () => lab.ssh('node1'),
+      () => keys,
+    )
+    const storage = await openDestination('disk')
+    onTestFinished(async () => void (await Promise.all([app.close(), storage.close()])))
+    await storage.addTo(app)
+    async function succeed(action: ActionInput) {
+      const operation = await app.runToEnd(action, 200_000)
+      expect(operation.state, `${operation.error?.message}\n${formatOperation(operation)}`).toBe('converged')
+    }
+
+    // The hosts have no Git, so the clone gets this computer's.
+    send(
+      readFileSync(execFileSync('sh', ['-c', 'command -v git'], { encoding: 'utf8' }).trim()),
+      '/usr/local/bin/git',
+    )
+    await sh(
+      'node1',
+      'chmod +x /usr/local/bin/git; git config --global safe.directory /opt/peer; git init -q /opt/peer',
+    )
+    const inClone = (script: string) => sh('node1', `cd /opt/peer; ${script}`)
+    const pull = () => {
+      send(
+        execFileSync('git', ['-C', project.folder, 'bundle', 'create', '-q', '-', 'main']),
+        '/opt/site.bundle',
+      )
+      return 'git checkout -q -B live; git pull -q --ff-only /opt/site.bundle main'
+    }
+    const request = (port: number, query = '') =>
+      requestFromNodes(
+        nodes.map((node) => lab.address(node)),
+        port,
+        `cgi-bin/site?${query}`,
+      )
+    const onBothSites = (query: string) => Promise.all([8080, 9080].map((port) => request(port, query)))
+
+    let uploads = 0
+    let conflicts = 0
+    /** Git's refusal to overwrite a changed file shows which deploys must be refused. */
+    async function deploy(step: string, run: (flags: string) => ReturnType<typeof project.run>, git: string) {
+      const refusal = await inClone(`{ ${git}; } 2>&1 || true`)
+      const files = [...refusal.matchAll(/^\t(www\/.*)/gm)].map(([, path = '']) => path)
+      let result = await run(files.length > 0 ? ' --yes' : '')
+      if (files.length > 0) {
+        expect(result.code, `${step}\n${result.out}${result.err}`).toBe(1)
+        const flag = conflicts++ % 2 === 0 ? '--replace-file' : '--keep-file'
+        for (const file of files) expect(result.err, step).toContain(`${flag} ${file}`)
+        result = await run(files.map((file) => ` ${flag} ${file}`).join(''))
+        const restore = flag === '--keep-file' ? 'tar -xf /opt/kept.tar' : ''
+        await inClone(`tar -cf /opt/kept.tar ${files.join(' ')}; rm ${files.join(' ')}; ${git}; ${restore}`)
+      }
+      expect(result.code, `${step}\n${result.out}${result.err}`).toBe(0)
+      expect(result.out + result.err, step).not.toContain('Warning')
+      await inClone('chown -R 1000:1000 www; PORT=9080 docker compose up -d 2>&1')
+      await expect.poll(() => request(9080)).not.toBe('')
+      const [ours, expected] = await onBothSites(`upload=${uploads++}.txt`)
+      expect(ours, `${step}\n${result.out}${result.err}`).toBe(expected)
+      expect(ours?.match(/uploads\/\d/g)).toHaveLength(uploads)
+    }
+    const releases: string[] = []
+    async function up(step: string) {
+      await deploy(step, (flags) => project.run(`up${flags}`), pull())
+      if (releases.at(-1) !== commit) releases.push(commit)
+    }
+    const change = (files: Readonly<Record<string, string | null>>) =>
+      (commit = repository.commit('Change', files))
+    await up('the first deploy')
+
+    let [page, isRolledBack] = [0, false]
+    for (const [index, kind] of shuffleKinds(SITE_KINDS).entries()) {
+      const number = index + 1
+      const step = `seed ${SEED}, change ${number} (${kind})`
+      const indexPage = { 'www/index.html': `index ${number}\n` }
+      const oldPage = `www/pages/${page}/page.html`
+      if (kind === 'rollback' && !isRolledBack && releases.length > 1) {
+        const target = releases.at(-2) ?? ''
+        await deploy(step, (flags) => colleague.run(`rollback${flags}`), `git checkout -q ${target}`)
+        releases.push(target)
+        isRolledBack = true
+        continue
+      }
+      if (kind === 'move') {
+        const current = await sh(
+          'node1',
+          'docker service ps site_web -f desired-state=running --format {{.Node}}',
+        )
+        await succeed({
+          kind: 'service.move',
+          service: 'site_web',
+          node: current === 'node1' ? 'node2' : 'node1',
+        })
+        // The next change may be a rollback, whose files are on the other node.
+        expect(await request(8080), step).toBe(await request(9080))
+        continue
+      }
+      if (kind === 'delete' || kind === 'rename') {
+        const text = readFileSync(join(project.folder, oldPage), 'utf8')
+        page = number
+        change({
+          [oldPage]: null,
+          ...(kind === 'rename' ? { [`www/pages/${page}/page.html`]: text } : pages(page)),
+        })
+      } else if (kind === 'variable') change({ '.env': `GREETING=hello${number}\n` })
+      else if (kind === 'conflict') {
+        await onBothSites('edit=index.html')
+        change(indexPage)
+      } else if (kind === 'killed helper' || kind === 'killed command') {
+        // The first deploy settles any conflict, so that the next one gets as far as the update.
+        change(indexPage)
+        await up(step)
+        change(libraryFiles(600, `unfinished ${number}`))
+        const command = spawn(process.execPath, [join(import.meta.dirname, '../index.ts'), 'up'], {
+          cwd: project.folder,
+          env: { ...terminal.env, HOME: terminal.homeDir, PATH: process.env['PATH'] },
+          stdio: 'ignore',
+        })
+        const exit = once(command, 'exit')
+        const node = await sh(
+          'node1',
+          'docker service ps site_web -f desired-state=running --format {{.Node}}',
+        )
+        await sh(
+          node,
+          `timeout 120 sh -c 'until grep -qs "unfinished ${number}" /var/lib/docker/volumes/site_www/_data/lib/0/0.php /var/lib/docker/volumes/site_www/_data/lib/10/10.php; do sleep 0.02; done'
+          ${kind === 'killed helper' ? 'docker kill swarmdeck-move-files-site_www' : ''}`,
+        )
+        if (kind === 'killed command') command.kill('SIGKILL')
+        expect((await exit)[0], step).not.toBe(0)
+        // The next commit undoes the changes that the volume got only in part.
+        change({ ...libraryFiles(600, 'lib'), [`www/lib/after-${number}.php`]: 'new\n' })
+      } else if (kind === 'restore') {
+        await succeed({ kind: 'backup.create', sources: [], stack: 'site', destination: 'disk' })
+        const copy = (await storage.listBackups('site_www')).at(-1)?.path ?? ''
+        page = number
+        change({ [oldPage]: null, ...pages(page), 'www/lib/1/1.php': `changed ${number}\n` })
+        await up(step)
+        await succeed({
+          kind: 'backup.restore',
+          destination: 'disk',
+          copy,
+          name: 'site_www',
+          into: { kind: 'inPlace' },
+        })
+        // The backup lacks the last upload.
+        await inClone(`rm www/uploads/${--uploads}.txt`)
+      } else change(indexPage)
+      await up(step)
+      isRolledBack = false
+    }
+
+    change({ 'www/last.html': 'last\n' })
+    await up('the last change')
+    expect((await project.run('up')).out).toContain('No changes')
+    const onAllNodes = async (script: string) =>
+      (await Promise.all(nodes.map((node) => sh(node, script)))).join('\n')
+    const snapshots = (await onAllNodes('docker volume ls -q -f name=site_www_files_'))
+      .split('\n')
+      .filter(Boolean)
+    expect(new Set(snapshots).size).toBeLessThanOrEqual(MAX_KEPT_VERSIONS)
+    expect((await onAllNodes('docker ps -aq -f name=swarmdeck-')).trim()).toBe('')
+    expect(
+      await onAllNodes('cat /var/lib/docker/volumes/site_www_replaced/_data/*/index.html || true'),
+    ).toContain('edited by the app')
   },
 )
 

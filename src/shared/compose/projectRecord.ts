@@ -100,6 +100,8 @@ const projectRecord = z.object({
   sources: z.record(z.string(), z.record(z.string(), z.string())).default({}),
   /** The folders whose volumes get updates, each with the digest of its tracked files. Empty if it has none. */
   folders: z.record(z.string(), z.string()).default({}),
+  /** The folders whose volumes get no updates until the user makes a choice. */
+  undecidedFolders: z.array(z.string()).default([]),
   /** The services whose Dockerfile has a `HEALTHCHECK`. */
   imageChecks: z.array(z.string()).default([]),
   /** The services with `pull_policy: always`. */

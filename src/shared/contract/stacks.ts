@@ -22,6 +22,7 @@ import {
   stackRevision,
   stackSource,
   storageChoices,
+  fileChoices,
   storageNode,
   type StackSource,
 } from '../model/swarm/stack.ts'
@@ -151,6 +152,7 @@ export const stacksContract = {
        */
       prepareStorage: z.boolean().optional(),
       storageNodes: storageChoices.optional(),
+      fileChoices: fileChoices.optional(),
       ...domainOptions.shape,
       /** If true, the plan's `builds` lists all images of a project, to be built from fresh base images. */
       rebuild: z.boolean().optional(),
@@ -197,6 +199,7 @@ export const stacksContract = {
       resolveImage: resolveImage.optional(),
       /** As in `plan`. */
       unreviewed: z.boolean().optional(),
+      fileChoices: fileChoices.optional(),
       ...domainOptions.shape,
     }),
     stackPlan,

@@ -36,6 +36,7 @@ export {
   createScratchName,
   isAbandoned,
   isScratch,
+  MOVE_HELPER_PREFIX,
   pauseContainer,
   removeScratch,
   scratchLabel,

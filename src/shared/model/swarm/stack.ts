@@ -397,6 +397,10 @@ export const planFinding = z.object({
   dnsrrServices: z.array(z.string()).optional(),
   /** Set if the problem can be fixed by resolving only changed images. */
   canKeepImage: z.boolean().optional(),
+  /** Set if the problem can be fixed by `fileChoices` for these paths. */
+  conflicts: z.object({ folder: z.string(), paths: z.array(z.string()), canReplace: z.boolean() }).optional(),
+  /** Set if the problem can be fixed by choosing `update` or `keep` for the choice with this ID. */
+  folderChoice: z.string().optional(),
   /** Set if the problem can be fixed by `volume.relocate`. */
   relocate: shareMove.optional(),
   /** Set if the problem can be fixed by creating this volume. */
@@ -427,6 +431,13 @@ export type StorageNode = z.infer<typeof storageNode>
 /** Node IDs by service name. Null turns the pin off. A node that is not on offer is ignored. */
 export const storageChoices = z.record(z.string(), z.string().nullable())
 export type StorageChoices = z.infer<typeof storageChoices>
+
+/**
+ * By the project's path of a file or folder, whether to `keep` the volume's version of a file that both the project and
+ * the app have changed, or to `replace` it. The choices apply to one deploy.
+ */
+export const fileChoices = z.record(z.string().min(1).max(4096), z.enum(['keep', 'replace']))
+export type FileChoices = z.infer<typeof fileChoices>
 
 export const stackPlan = z.object({
   /** Pass this ID to `stack.deploy`. The main process keeps the plan in memory for an hour. */

@@ -101,7 +101,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     binds: new Map(),
     targets: new Map(),
     listensOn: {},
-    mountRecord: { leftOut: {}, sources: {}, folders: {} },
+    mountRecord: { leftOut: {}, sources: {}, folders: {}, undecidedFolders: [] },
     unread: new Map(),
     mounted: new Map(),
   }

@@ -114,7 +114,7 @@ export interface AdaptContext
   readonly targets: Map<string, readonly string[]>
   readonly listensOn: ProjectRecord['listensOn']
   /** The fields of the project's record that describe its mounts. */
-  readonly mountRecord: Pick<ProjectRecord, 'leftOut' | 'sources' | 'folders'>
+  readonly mountRecord: Pick<ProjectRecord, 'leftOut' | 'sources' | 'folders' | 'undecidedFolders'>
   /** The folders whose files are needed but were not read. */
   readonly unread: Map<string, 'all' | 'tracked'>
   /** The project's last revision. */

@@ -107,7 +107,7 @@ export class BranchChanges {
     }
   }
 
-  /** Adds the inputs of a project's builds to its files. Returns null if a build's files are missing. */
+  /** Adds the inputs of a project's builds and large folders to its files. Returns null if a build's files are missing. */
   async #withBuilds(
     stack: RepositoryStack | null,
     last: StoredRevision,
@@ -123,7 +123,20 @@ export class BranchChanges {
     const contexts = named.builds.map(({ settings }) =>
       posix.join(stack.paths[0] ?? '', '..', settings.context),
     )
-    return { ...stack, paths: [...stack.paths, ...contexts], images: named.builds.map(({ image }) => image) }
+    // The stack file names a large folder's digest only if a deploy sends that folder.
+    const text = source.files.find(({ path }) => path === source.compose[0])?.text ?? ''
+    const folders = Object.entries(source.listings ?? {}).flatMap(([folder, { digests = {} }]) =>
+      Object.values(digests).flatMap((digest) => (text.includes(digest) ? { folder, digest } : [])),
+    )
+    return {
+      ...stack,
+      paths: [
+        ...stack.paths,
+        ...contexts,
+        ...folders.map(({ folder }) => posix.join(stack.paths[0] ?? '', '..', folder)),
+      ],
+      inputs: [...named.builds.map(({ image }) => image), ...folders.map(({ digest }) => digest)],
+    }
   }
 
   /** Lists the commits that changed the stack's files. If none can be identified, returns the head commit. */
@@ -138,7 +151,7 @@ export class BranchChanges {
   }
 }
 
-type ComparedStack = RepositoryStack & { readonly images?: readonly string[] }
+type ComparedStack = RepositoryStack & { readonly inputs?: readonly string[] }
 
 /** Files that were moved or deleted count as a change. The deploy that follows reports the error. */
 function nullIfInvalid(error: unknown): null {
@@ -152,7 +165,7 @@ function digestFiles(stack: ComparedStack | null): string | null {
   const { compose, files } = stack.source
   const sorted = files.toSorted((a, b) => (a.path < b.path ? -1 : 1))
   return createHash('sha256')
-    .update(JSON.stringify([compose, sorted, stack.images]))
+    .update(JSON.stringify([compose, sorted, stack.inputs]))
     .digest('hex')
 }
 

@@ -6,9 +6,9 @@ import { withSiteGuard, type SiteGuard } from '../../../core/actions/siteCheckAf
 import { runSteps, type Step, type StepsSummary } from '../../../core/actions/steps.ts'
 import { createBatchReader } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
-import { createVolumeWithFiles } from '../../storage/index.ts'
+import { bindHelper } from '../folders/folderHelper.ts'
+import { fillVolume, updateFolder } from '../folders/updateFolder.ts'
 import type { DesiredObject, PendingPlan } from '../plan/pendingPlans.ts'
-import type { VolumeFill } from '../plan/planVolumeFiles.ts'
 import { orderSteps } from '../startOrder/orderSteps.ts'
 import { createMigrationWait } from '../startOrder/waitForMigrations.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
@@ -88,7 +88,7 @@ export function runDeploySteps(
 /** @param takeDown the steps that stop a Compose project that this deploy replaces */
 function listPhases(run: DeployRun, takeDown: readonly Step[]): Step[][] {
   const { pending, tools, order, requests } = run
-  const { plan, networks, objects, folders = [], fills = [] } = pending
+  const { plan, networks, objects, folders = [], fills = [], folderUpdates = [] } = pending
   const unchangedPoller = watchUnchangedServices(pending.services, tools.caller?.ruleId !== undefined)
   return [
     ...folders.map((folder) => [
@@ -105,7 +105,19 @@ function listPhases(run: DeployRun, takeDown: readonly Step[]): Step[][] {
       ),
     ),
     objects.filter(({ verb }) => verb !== 'leave').map((each) => applyObjectStep(run, each)),
-    fills.map((each) => fillVolumeStep(run, each)),
+    fills.map((each) =>
+      requests.transfer(`Copy files into ${each.volume.name} on ${each.node.hostname}`, (signal) =>
+        fillVolume(each, tools, signal),
+      ),
+    ),
+    folderUpdates.map((each) =>
+      requests.transfer(
+        each.isFilled
+          ? `Save the version of ${each.folder} on ${each.node.hostname}`
+          : `Update the files in ${each.volume} on ${each.node.hostname}`,
+        (signal) => updateFolder(each, bindHelper(tools), signal),
+      ),
+    ),
     [
       ...order.unchanged.map((each) => order.inOrder(each.name, checkDependencyStep(run, each))),
       ...order.removedFirst.map((each) => order.inOrder(each.name, removeServiceStep(run, each))),
@@ -140,9 +152,3 @@ function applyObjectStep({ pending, requests, ids, callbacks }: DeployRun, objec
     return verb === 'check' ? 'Value unchanged' : ''
   })
 }
-
-const fillVolumeStep = ({ requests, tools }: DeployRun, { node, ...fill }: VolumeFill): Step =>
-  requests.step(`Copy files into ${fill.volume.name} on ${node.hostname}`, async (_, signal) => {
-    const host = await tools.nodeHost(node.id, signal)
-    await createVolumeWithFiles(await host.engine(signal), fill, tools.logins, signal)
-  })

@@ -1,11 +1,15 @@
 // Tracks a deploy's requests, so that a failure can report which of them were applied.
 import { AppError } from '../../../../shared/errors.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import type { Outcome, Step, StepProgress } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
+
+/** Enough for 1 GiB at 1 Mbit/s. */
+const TRANSFER_TIMEOUT_MS = 3 * 60 * 60_000
 
 export const stoppedBeforeResponse: Outcome = {
   state: 'stopped',
@@ -68,6 +72,22 @@ export class RequestLog {
       async *run(tools, stop) {
         const sent = yield* request.send(tools, stop, sendRequest)
         return sent === null ? stoppedBeforeResponse : { state: 'done', detail: sent.value ?? '' }
+      },
+    }
+  }
+
+  /** Creates a step that sends files, which can take longer than a request may. It is not retried. */
+  transfer(title: string, send: (signal: AbortSignal) => Promise<string | void>): Step {
+    const request = this.add(title)
+    return {
+      title,
+      abortsAllOnError: true,
+      async *run(_, stop) {
+        request.status = 'unknown'
+        yield { detail: 'Sending the files' }
+        const detail = (await send(withTimeout(stop, TRANSFER_TIMEOUT_MS))) ?? ''
+        request.status = 'accepted'
+        return { state: 'done', detail }
       },
     }
   }

@@ -44,7 +44,9 @@ export function alignTranslations({ ours: deployed, base, theirs }: Sides, compo
   const [deployedRecord, record] = [readProjectRecord(deployed), readProjectRecord(theirs)]
   const unclear = new Map<string, readonly string[]>()
   if (deployedRecord === null || record === null) return { ours: deployed, base, unclear }
-  const isSameTranslator = deployedRecord.translator === record.translator
+  // Translator 3 differs from 2 only for new mounts.
+  const isSameTranslator =
+    (deployedRecord.translator === 2 ? 3 : deployedRecord.translator) === record.translator
   const ours = editComposeFiles(isSameTranslator ? deployed : toOneFile(deployed), (root, path) =>
     dropOutdatedEnvCopies(root, parse(base ?? theirs, path)),
   )

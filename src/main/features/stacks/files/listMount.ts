@@ -2,12 +2,13 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
+import { MAX_FOLDER_FILES } from '../../../core/compose/folderManifest.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
 import { createGitRunner } from '../../../core/git/runGit.ts'
 import { isInsideFolder } from '../../../core/platform/paths.ts'
 
 /** `name` is relative to the mounted path, and empty if that is the file. */
-type MountedFile = { readonly name: string; readonly realPath: string }
+export type MountedFile = { readonly name: string; readonly realPath: string }
 
 /** The shallowest files come first. */
 export interface MountContents {
@@ -16,12 +17,17 @@ export interface MountContents {
   readonly skippedLinks: MountedFile[]
   /** False if a subfolder is unreadable, or if there are too many files to list. */
   isComplete: boolean
+  /** Like `isComplete`, for the tracked files. */
+  hasAllTracked: boolean
 }
 
-export type ListMount = (realPath: string) => Promise<MountContents>
+/** With `which`, it lists those files up to the limit of a large folder. Otherwise, it lists enough to judge the folder. */
+export type ListMount = (realPath: string, which?: 'all' | 'tracked') => Promise<MountContents>
 
 /** Applies separately to the tracked and the untracked entries, so that `node_modules` cannot hide the code. */
 const MAX_ENTRIES = 2000
+/** Leaves room for the subfolders. */
+const MAX_LARGE_ENTRIES = 3 * MAX_FOLDER_FILES
 
 /** Links are followed only inside the project's folder or the mounted one, and never out of `root`. */
 export function createMountLister(
@@ -31,10 +37,20 @@ export function createMountLister(
   signal: AbortSignal,
 ): ListMount {
   let trackedPaths: Promise<ReadonlySet<string> | null> | undefined
-  return async (mounted) => {
+  return async (mounted, which) => {
     // A fresh clone has only tracked files.
     const tracked = index === NO_GIT_INDEX ? await (trackedPaths ??= listTrackedPaths(folder, signal)) : null
-    const contents: MountContents = { tracked: [], untracked: [], skippedLinks: [], isComplete: true }
+    const contents: MountContents = {
+      tracked: [],
+      untracked: [],
+      skippedLinks: [],
+      isComplete: true,
+      hasAllTracked: true,
+    }
+    const markIncomplete = (group: string): void => {
+      contents.isComplete = false
+      contents.hasAllTracked &&= group !== 'tracked'
+    }
     const counts = { tracked: 0, untracked: 0 }
     const stats = await stat(mounted)
     const queue = [
@@ -43,8 +59,9 @@ export function createMountLister(
     for (const { name, path, ...type } of queue) {
       signal.throwIfAborted()
       const group = tracked === null || tracked.has(path.normalize()) ? 'tracked' : 'untracked'
-      if (++counts[group] > MAX_ENTRIES) {
-        contents.isComplete = false
+      if (which === 'tracked' && group === 'untracked') continue
+      if (++counts[group] > (which ? MAX_LARGE_ENTRIES : MAX_ENTRIES)) {
+        markIncomplete(group)
         continue
       }
       const realPath = type.isLink ? await resolveLinks(path, index) : path
@@ -58,7 +75,7 @@ export function createMountLister(
       if (target?.isFile() ?? type.isFile) contents[group].push({ name, realPath })
       if (!(target?.isDirectory() ?? type.isFolder)) continue
       const entries = await readdir(realPath, { withFileTypes: true }).catch(() => null)
-      contents.isComplete &&= entries !== null
+      if (entries === null) markIncomplete(group)
       // Git tracks no empty folders, so in a clone this is a submodule.
       if (index.cloneRoot && entries?.length === 0) contents.skippedLinks.push({ name, realPath })
       for (const entry of entries ?? []) {

@@ -110,6 +110,7 @@ async function readSource(reader: StackFileReader, compose: string[], env: Stack
     })
     for (const [path, which] of unread) await reader.readLargeFolder(path, which)
   }
+  await reader.hashUnreadFolders()
   return toSource()
 }
 

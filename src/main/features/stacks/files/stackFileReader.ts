@@ -7,6 +7,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
 import { isInsideFolder } from '../../../core/platform/paths.ts'
+import { hashFolder } from './largeFolder.ts'
 import { createMountLister, type ListMount, type MountContents } from './listMount.ts'
 
 const MAX_FILE_BYTES = 5 * 1024 ** 2
@@ -24,7 +25,10 @@ export class StackFileReader {
   readonly #index: GitIndex
   readonly #signal: AbortSignal
   readonly #files = new Map<string, StackFile>()
-  readonly #mounts = new Map<string, MountContents & Pick<MountListing, 'read'>>()
+  readonly #mounts = new Map<
+    string,
+    MountContents & Pick<MountListing, 'read' | 'digests'> & { readonly realPath: string }
+  >()
   readonly #listMount: ListMount
   #bytes = 0
 
@@ -37,17 +41,21 @@ export class StackFileReader {
   }
 
   contents(): Pick<StackSource, 'files' | 'listings'> {
-    const listings = [...this.#mounts].map(([path, { tracked, untracked, skippedLinks, read }]) => {
-      const toPaths = (files: readonly { readonly name: string }[]) =>
-        files.slice(0, MAX_LISTED_FILES).map(({ name }) => posix.join(path, name))
-      const listing = {
-        tracked: toPaths(tracked),
-        untracked: toPaths(untracked),
-        skippedLinks: toPaths(skippedLinks),
-        read,
-      }
-      return [path, listing] as const
-    })
+    const listings = [...this.#mounts].map(
+      ([path, { tracked, untracked, skippedLinks, read, digests, hasAllTracked }]) => {
+        const toPaths = (files: readonly { readonly name: string }[]) =>
+          files.slice(0, MAX_LISTED_FILES).map(({ name }) => posix.join(path, name))
+        const listing = {
+          tracked: toPaths(tracked),
+          untracked: toPaths(untracked),
+          skippedLinks: toPaths(skippedLinks),
+          read,
+          ...(digests && { digests }),
+          ...(!hasAllTracked && { isPartial: true }),
+        }
+        return [path, listing] as const
+      },
+    )
     return {
       files: [...this.#files.values()],
       ...(listings.length > 0 && { listings: Object.fromEntries(listings) }),
@@ -85,7 +93,7 @@ export class StackFileReader {
       )
     }
     if (role === 'mount') {
-      this.#mounts.set(path, { ...(await this.#listMount(fullPath)), read: 'none' })
+      this.#mounts.set(path, { ...(await this.#listMount(fullPath)), read: 'none', realPath: fullPath })
       return this.#readMount(path, 'all', SMALL_MOUNT)
     }
     const stats = await stat(fullPath)
@@ -99,9 +107,25 @@ export class StackFileReader {
     return [...this.#mounts.values()].some(({ read }) => read !== 'all')
   }
 
-  /** Reads a mounted folder's files, unless they exceed the limits. */
+  /** Reads a mounted folder's files. If they do not fit into the stack's files, it hashes them. */
   async readLargeFolder(path: string, which: 'all' | 'tracked'): Promise<void> {
     await this.#readMount(path, which, { files: MAX_FILES, bytes: MAX_TOTAL_BYTES })
+    await this.#hashMount(path, which)
+  }
+
+  /** An earlier deploy or a choice can give any folder a volume, which then needs the folder's digest. */
+  async hashUnreadFolders(): Promise<void> {
+    for (const path of this.#mounts.keys()) await this.#hashMount(path, 'tracked')
+  }
+
+  async #hashMount(path: string, which: 'all' | 'tracked'): Promise<void> {
+    const mount = this.#mounts.get(path)
+    if (mount === undefined || ['all', which].includes(mount.read) || mount.digests?.[which]) return
+    const { tracked, untracked, isComplete } = await this.#listMount(mount.realPath, which)
+    const files = [...tracked, ...untracked]
+    if (!isComplete || files.length === 0 || files[0]?.name === '') return
+    const digest = await hashFolder(files, this.#signal)
+    if (digest !== undefined) mount.digests = { ...mount.digests, [which]: digest }
   }
 
   /** Reads all of the files or none, so that an incomplete folder is never deployed. */

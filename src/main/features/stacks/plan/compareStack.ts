@@ -4,6 +4,8 @@ import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { compareLocalBuilds } from '../../services/index.ts'
 import { findComposeKey } from '../fileSync/findDeclaration.ts'
+import { bindHelper } from '../folders/folderHelper.ts'
+import { planFolders } from '../folders/planFolders.ts'
 import { findMovedTags } from '../revisions/revisionImages.ts'
 import { getDeployedDigests } from '../revisions/runningRevisions.ts'
 import { planMigrations } from '../startOrder/planMigrations.ts'
@@ -13,14 +15,13 @@ import { findKeptImages } from './planChecks.ts'
 import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { collectDigests, planOrphanedService, planServices } from './planServices.ts'
-import { planVolumeFiles } from './planVolumeFiles.ts'
 import { planVolumes } from './planVolumes.ts'
 
 export type StackChanges = Awaited<ReturnType<typeof compareStack>>
 
 export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, options: PlanOptions) {
   const { requests, live, stackServices, state, nodes, inspection } = observed
-  const { stack, file, files, listings, rollbackTarget } = options
+  const { stack, file, rollbackTarget } = options
   const networks = planNetworks(requests.networks, live.networks, stack, { nodes })
   const lookups = {
     isSame: options.isSameSecret,
@@ -67,11 +68,15 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     allServices: live.services,
     nodes,
   })
-  const source = { ...options.source, files, listings }
-  const volumeFiles = planVolumeFiles(volumes.items, services, source, nodes, inspection.volumes)
+  const volumeFiles = await planFolders(
+    { volumes: volumes.items, services },
+    observed,
+    { ...deps, withHelper: bindHelper(deps) },
+    options,
+  )
   const items = [
     ...[networks, secrets, configs, volumeFiles].flatMap((each) => each.items),
-    ...services.map(({ item }) => item),
+    ...volumeFiles.services.map(({ item }) => item),
     ...orphans.map((each) => planOrphanedService(each, removed.includes(each), state)),
   ]
   return {
@@ -79,7 +84,11 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     networks,
     objects: [...secrets.desired, ...configs.desired],
     fills: volumeFiles.fills,
-    services: services.map((each) => ({ ...each, unfilledVolumes: volumeFiles.unfilled.get(each.name) })),
+    folderUpdates: volumeFiles.updates,
+    services: volumeFiles.services.map((each) => ({
+      ...each,
+      unfilledVolumes: volumeFiles.unfilled.get(each.name),
+    })),
     localBuilds,
     removed,
     keptOrphans: keptOrphans.map(({ name }) => name),

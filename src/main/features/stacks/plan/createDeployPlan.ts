@@ -102,6 +102,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
     images: { builds: built.builds, needsCopies: built.needsCopies },
     folders,
     fills: changes.fills,
+    folderUpdates: changes.folderUpdates,
     removed,
     removedFirst: new Set(portConflictServices.map(({ name }) => name)),
     removedLast: new Set(lastServices.map(({ name }) => name)),

@@ -12,6 +12,7 @@ import type { NewHostFolder } from '../../../core/actions/newHostFolder.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { SecretFingerprints } from '../revisions/secretFingerprints.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
+import type { FolderUpdate } from '../folders/updateFolder.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
 import type { ProjectService, ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
@@ -83,6 +84,7 @@ export interface PendingPlan {
   readonly folders?: readonly NewHostFolder[]
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]
+  readonly folderUpdates?: readonly FolderUpdate[]
   readonly removed: readonly LiveService[]
   /** Services that must be removed first because another service takes over their ports. */
   readonly removedFirst: ReadonlySet<string>

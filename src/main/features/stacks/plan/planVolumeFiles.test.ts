@@ -7,7 +7,33 @@ import { digestFiles } from '../../../core/compose/adaptToSwarm/generatedNames.t
 import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { proposeDeploy } from './planServices.ts'
-import { listNodesToFill, planVolumeFiles } from './planVolumeFiles.ts'
+import { toProjectFolder } from '../folders/readProjectFolders.ts'
+import * as volumeFiles from './planVolumeFiles.ts'
+
+const { listNodesToFill } = volumeFiles
+const loaded = {
+  configs: {},
+  read: { bySecrets: new Set(['site/key.pem']), byOthers: new Set<string>(), variables: new Set<string>() },
+}
+type Arguments = Parameters<typeof volumeFiles.planVolumeFiles>
+
+function planVolumeFiles(
+  ...[items, services, source, ...rest]: [
+    Arguments[0],
+    Arguments[1],
+    Omit<Arguments[2], 'folders'>,
+    Arguments[3],
+    Arguments[4],
+  ]
+) {
+  const folders = new Map([['site', toProjectFolder({ source, file: loaded }, 'site')]])
+  const plan = volumeFiles.planVolumeFiles(items, services, { ...source, folders }, ...rest)
+  const fills = plan.fills.map((fill) => ({
+    ...fill,
+    files: [...fill.files.manifest.keys()].map((path) => ({ path })),
+  }))
+  return { ...plan, fills }
+}
 
 const nodes = ['node1', 'node2'].map((hostname) => sampleNode({ id: `id-${hostname}`, hostname }))
 const seen = new Map(nodes.map(({ id }) => [id, []]))
@@ -57,7 +83,7 @@ test('copies a folder’s files into its new volume on the service’s node', ()
       node: { hostname: 'node2' },
       volume: { name: 'shop_site', driver: 'local' },
       target: '/site',
-      owner: { uid: 1000, gid: 1001 },
+      user: '1000:1001',
       files: [{ path: 'css/a.css' }],
     },
   ])
@@ -148,9 +174,40 @@ test('sends only the tracked files of a writable folder, and says so', () => {
       seen,
     )
   expect(plan(['site/seed.txt']).fills).toMatchObject([{ files: [{ path: 'seed.txt' }] }])
+  expect(plan(['site/.htaccess', 'site/key.pem']).fills).toMatchObject([{ files: [{ path: '.htaccess' }] }])
   expect(plan(['site/.gitkeep']).fills).toMatchObject([{ files: [] }])
   expect(plan(['site/cache/.gitignore']).fills).toMatchObject([{ files: [{ path: 'cache/.gitignore' }] }])
   expect(plan([]).findings).toMatchObject([{ message: expect.stringContaining('such as site/local.db') }])
+})
+
+test('changed files fail the deploy until the user chooses whether the volume gets updates', () => {
+  const check = (fields: string, tracked: string[], filled: typeof files) => {
+    const text = `x-swarmdeck: { origin: folder, translator: 3, ${fields} }`
+    const source = project(tracked.map(file), { tracked })
+    const volume = {
+      name: 'shop_site',
+      stack: 'shop',
+      options: {},
+      passwordMark: '',
+      folderDigest: digestFiles(filled),
+    }
+    const files = [{ ...record, text }, ...source.files.slice(1)]
+    return planVolumeFiles(
+      [item('leave')],
+      [web],
+      { ...source, files },
+      nodes,
+      new Map([['id-node2', [volume]]]),
+    ).findings
+  }
+  const undecided = 'undecidedFolders: [site]'
+  expect(check(undecided, ['site/b.php'], [file('a.php')])).toMatchObject([
+    { severity: 'error', code: 'plan.volumeStale', folderChoice: 'folders.site' },
+  ])
+  expect(check('', ['site/b.php'], [file('a.php')])).toEqual([])
+  // Version 0.4 wrote these labels for the same files.
+  expect(check(undecided, ['site/a.php'], [file('a.php')])).toEqual([])
+  expect(check(undecided, ['site/.htaccess'], [])).toEqual([])
 })
 
 test('blocks a migration whose changed files are in a volume that it shares', () => {

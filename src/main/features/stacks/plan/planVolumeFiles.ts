@@ -1,24 +1,16 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
 import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
+import { fromStackFiles, isSmall, withoutFiles, type FolderFiles } from '../folders/folderFiles.ts'
+import type { ProjectFolder } from '../folders/readProjectFolders.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import type {
-  MountListing,
-  PlanFinding,
-  PlanItem,
-  StackFile,
-  StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
+import type { PlanFinding, PlanItem, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import type { ProposedService } from '../../../core/actions/proposal.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
-import {
-  inFolder,
-  isPlaceholder,
-  pathInFolder,
-  readMountedFiles,
-} from '../../../core/compose/mountedFiles.ts'
+import { inFolder, hasFolderContent, pathInFolder } from '../../../core/compose/mountedFiles.ts'
 import { runsOnce } from '../startOrder/readStartOrder.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import {
@@ -27,14 +19,22 @@ import {
   folderDigestLabel,
   nameFromPath,
 } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import { folderCopyLabel, folderLabel } from '../../../../shared/compose/folderVolumes.ts'
+import {
+  folderChoiceId,
+  folderCopyLabel,
+  folderLabel,
+  listFolderVersions,
+} from '../../../../shared/compose/folderVolumes.ts'
 import type { FillVolumeOptions } from '../../storage/index.ts'
 import { findEligibleNodes, replicaCount } from '../../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
 
-export interface VolumeFill extends FillVolumeOptions {
+export interface VolumeFill extends Omit<FillVolumeOptions, 'files'> {
   readonly node: Pick<SwarmNode, 'id' | 'hostname'>
+  readonly files: FolderFiles
+  /** An earlier copy on the node, which saves sending the unchanged files. */
+  readonly base: string | undefined
 }
 
 interface VolumeFilesPlan {
@@ -46,27 +46,29 @@ interface VolumeFilesPlan {
 }
 
 type Unfilled = NonNullable<ProposedService['unfilledVolumes']>[number]
-type Source = Pick<StackSource, 'files' | 'compose' | 'listings'>
-type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint'>
+type Source = Pick<StackSource, 'files' | 'compose' | 'listings'> & {
+  readonly folders: ReadonlyMap<string, ProjectFolder>
+}
+type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'folderChoice'>
 type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
 
 /** A volume that stands for a mounted folder. */
-interface FolderVolume {
+interface FolderVolume extends ProjectFolder {
   readonly isProject: boolean
-  /** True if all of the folder's files were just read. */
+  /** True if the folder was just read. */
   readonly isListed: boolean
+  /** True until the user chooses whether the volume gets updates. Undefined if the files offer no such choice. */
+  readonly isUndecided: boolean | undefined
   readonly item: PlanItem
   readonly folder: string
   readonly mounts: readonly FolderMount[]
   /** The nodes on which the volume's services can run. */
   readonly nodes: readonly SwarmNode[]
-  readonly files: readonly StackFile[]
-  readonly listing: MountListing
   readonly nodeVolumes: VolumesByNode
 }
 
 interface Fill {
-  readonly files: readonly StackFile[]
+  readonly files: FolderFiles
   readonly nodes: readonly SwarmNode[]
   readonly labels: Readonly<Record<string, string>>
   readonly problem: Problem | undefined
@@ -78,25 +80,29 @@ interface Fill {
 const FILE_VOLUME_TARGET = '/swarmdeck-file'
 const MIN_SUBPATH_ENGINE = 26
 
-/** Lists the nodes whose volumes decide whether a deploy can go ahead: those of a new folder mount, or of a migration's. */
+/** Lists the nodes whose volumes decide whether a deploy can go ahead: those of a new or changed folder, or of a migration's. */
 export function listNodesToFill(
   services: ReadonlyArray<Pick<DesiredService, 'name' | 'spec'>>,
   live: ReadonlyArray<Pick<DesiredService, 'spec'>>,
   nodes: readonly SwarmNode[],
 ): string[] {
   const mounted = new Set(live.flatMap(({ spec }) => listMounts(spec).map(({ Source }) => Source)))
+  const digests = new Set(live.flatMap(({ spec }) => listFolderVersions(spec).map(({ digest }) => digest)))
   return services
-    .filter(({ spec }) =>
-      listMounts(spec).some(
-        ({ Source, VolumeOptions }) =>
-          VolumeOptions?.Labels?.[folderLabel] && (runsOnce(spec) || !mounted.has(Source)),
-      ),
+    .filter(
+      ({ spec }) =>
+        listFolderVersions(spec).some(({ digest }) => !digests.has(digest)) ||
+        listMounts(spec).some(
+          ({ Source, VolumeOptions }) =>
+            VolumeOptions?.Labels?.[folderLabel] && (runsOnce(spec) || !mounted.has(Source)),
+        ),
     )
     .flatMap(({ name, spec }) => findEligibleNodes(name, spec, nodes).map(({ id }) => id))
 }
 
 /**
- * Plans which files to copy into volumes. A volume that a service can write to is filled once, and never overwritten.
+ * Plans which files to copy into volumes. A volume that a service can write to is filled once. See
+ * `planFolderUpdates` for its later changes.
  * @param items the volume items of the deploy plan
  */
 export function planVolumeFiles(
@@ -109,20 +115,19 @@ export function planVolumeFiles(
   const planned = items.map((item) => {
     const mounts = services.flatMap((service) => findFolderMount(service, item.name) ?? [])
     const [first] = mounts
-    if (first === undefined) return { item, findings: [], fills: [], unfilled: [] }
+    const project = first && source.folders.get(first.folder)
+    if (first === undefined || project === undefined) return { item, findings: [], fills: [], unfilled: [] }
     const { folder, options } = first
     const record = readProjectRecord(source)
-    const compose = [...source.compose, ...(record?.files ?? []), ...(record?.included ?? [])]
-    const { files, listing } = readMountedFiles({ ...source, compose }, folder)
     const eligible = mounts.map(({ service }) => findEligibleNodes(service.name, service.spec, nodes))
     const volume = {
+      ...project,
       isProject: record !== null,
-      isListed: source.listings?.[folder]?.read === 'all',
+      isListed: source.listings?.[folder] !== undefined,
+      isUndecided: record && record.translator >= 3 ? record.undecidedFolders.includes(folder) : undefined,
       item,
       folder,
       mounts,
-      files,
-      listing,
       nodeVolumes,
     }
     const isCopy =
@@ -134,13 +139,18 @@ export function planVolumeFiles(
           nodes: nodes.filter((node) => eligible.every((each) => each.includes(node))),
         })
     const labels = { ...options.volume.labels, ...(record !== null && fill.labels) }
+    const { size } = fill.files.manifest
+    const writers = mounts.filter(({ isReadOnly }) => !isReadOnly)
     const fills = fill.nodes.map((node) => ({
       // A built image is only on the nodes that can run its service.
-      ...(mounts.find((_, index) => eligible[index]?.includes(node)) ?? first).options,
+      ...([...writers, ...mounts].find((each) => eligible[mounts.indexOf(each)]?.includes(node)) ?? first)
+        .options,
+      access: record === null ? 'image' : chooseAccess(writers),
+      base: isCopy && !isSmall(fill.files.manifest) ? findEarlierCopy(volume, node) : undefined,
       isCopy,
       mountPoints: isCopy ? mounts.flatMap(({ mountPoints }) => mountPoints) : [],
       volume: { ...options.volume, labels },
-      files: inFolder(fill.files, folder),
+      files: fill.files,
       node,
     }))
     const unfilled = mounts.flatMap(({ service }, index) => {
@@ -151,15 +161,15 @@ export function planVolumeFiles(
         service,
         folder,
         hostnames,
-        cause: fill.files.length > 0 ? ('unreachable' as const) : ('noFiles' as const),
+        cause: size > 0 ? ('unreachable' as const) : ('noFiles' as const),
       }
     })
     const problem = checkSubpath(mounts, eligible.flat()) ?? checkMigrations(unfilled) ?? fill.problem
     const findings = problem ? [{ ...problem, item: item.name, kind: 'volume' as const, place: null }] : []
-    const count = fill.files.length === 1 ? '1 file' : `${fill.files.length} files`
+    const count = size === 1 ? '1 file' : `${size} files`
     const note = `${item.note}. ${count} will be copied from ${folder}`
     return {
-      item: fills.length * fill.files.length === 0 ? item : { ...item, note },
+      item: fills.length * size === 0 ? item : { ...item, note },
       findings,
       fills,
       unfilled,
@@ -176,6 +186,30 @@ export function planVolumeFiles(
   }
 }
 
+/** Services with different images or users may all need to write. A database's folder keeps what its image sets. */
+function chooseAccess(writers: readonly FolderMount[]): VolumeFill['access'] {
+  if (writers.length === 0 || writers.some(({ service }) => databaseStorage(service.spec) !== null))
+    return 'image'
+  return new Set(writers.map(({ options }) => `${options.image} ${options.user}`)).size > 1
+    ? 'everyone'
+    : 'user'
+}
+
+/** Prefers the copy that a service uses now, because it is the closest. */
+function findEarlierCopy(
+  { item, mounts, nodeVolumes }: Pick<FolderVolume, 'item' | 'mounts' | 'nodeVolumes'>,
+  { id }: SwarmNode,
+): string | undefined {
+  const toPrefix = (name: string) => name.slice(0, name.lastIndexOf(`_${findCopyDigest(name)}`))
+  const copies = (nodeVolumes.get(id) ?? []).flatMap(({ name, folderDigest }) =>
+    folderDigest && name !== item.name && toPrefix(name) === toPrefix(item.name) ? name : [],
+  )
+  const used = mounts.flatMap(({ service }) =>
+    listMounts(service.live?.spec ?? {}).map(({ Source }) => Source),
+  )
+  return copies.find((name) => used.includes(name)) ?? copies[0]
+}
+
 /** An image that is not built yet has no nodes. The plan after the build has only the nodes that received it. */
 function startsTasks({ spec, changes, migration }: DesiredService): boolean {
   const awaitsBuild =
@@ -188,8 +222,13 @@ function startsTasks({ spec, changes, migration }: DesiredService): boolean {
 function planCopy(volume: FolderVolume): Fill {
   const { item, folder, mounts, nodeVolumes } = volume
   // A stored revision has only some of the folder's files, or none. Never copy such a partial folder.
-  const files = volume.isListed || findCopyDigest(item.name) === digestFiles(volume.files) ? volume.files : []
-  const digest = digestFiles(inFolder(files, folder))
+  const isWhole =
+    (volume.isListed && volume.listing.read === 'all') ||
+    findCopyDigest(item.name) === digestFiles(volume.files)
+  const small = inFolder(isWhole ? volume.files : [], folder)
+  const files = volume.large ?? fromStackFiles(small)
+  const hasFiles = files.manifest.size > 0
+  const digest = (volume.large && findCopyDigest(item.name)) ?? digestFiles(small)
   const users = mounts.flatMap(({ service, service: { live } }) =>
     live && findFolderMount({ ...service, spec: live.spec }, item.name) ? live : [],
   )
@@ -206,27 +245,22 @@ function planCopy(volume: FolderVolume): Fill {
         message: `The volume ${item.name} must be mounted read-only, because it is a copy of ${folder} that a later deploy removes.`,
         hint: 'Remove “:ro” in the project’s own file instead, and deploy the project again.',
       }
-    if (
-      isStarting &&
-      files.length === 0 &&
-      lacking.length > 0 &&
-      (isInUse || lacking.length === volume.nodes.length)
-    )
+    if (isStarting && !hasFiles && lacking.length > 0 && (isInUse || lacking.length === volume.nodes.length))
       return {
         severity: lacking.length === volume.nodes.length ? 'error' : 'warning',
         code: 'plan.volumeEmpty',
         message: `This version of the folder ${folder} is not on ${formatHostnames(lacking)}.`,
         hint: 'Deploy the project from its folder or repository, at the version that you need.',
       }
-    if (files.length > 0) return checkDigests(volume, [digest])
+    if (hasFiles) return checkDigests(volume, [digest])
     return isStarting && !isInUse ? checkUnread(volume) : undefined
   }
   const problem = findProblem()
-  const unfilled = files.length > 0 ? listUnreachable(volume) : lacking
+  const unfilled = hasFiles ? listUnreachable(volume) : lacking
   // The deploy changes nothing for a node on which a task could already mount the copy.
   const usable = users.flatMap(({ name, spec }) => findEligibleNodes(name, spec, unfilled))
   // An interrupted deploy may have left an incomplete copy.
-  const nodes = files.length === 0 ? [] : isInUse ? lacking : reachable
+  const nodes = hasFiles ? (isInUse ? lacking : reachable) : []
   return {
     files,
     nodes,
@@ -239,23 +273,21 @@ function planCopy(volume: FolderVolume): Fill {
 /** Only tracked files are sent, because the others are the data of the user's own computer. */
 function planFirstFill(volume: FolderVolume): Fill {
   const { item, folder, listing, nodeVolumes } = volume
-  const hasContent = listing.tracked.some((path) => !isPlaceholder(path))
+  const hasContent = hasFolderContent(listing.tracked)
   // A placeholder in a subfolder creates that folder. At the top, it could stop a database from initializing.
-  const files = volume.files.filter(
-    ({ path }) =>
-      !listing.untracked.includes(path) && (hasContent || pathInFolder(path, folder).includes('/')),
-  )
-  const digest = digestFiles(inFolder(files, folder))
-  const labels = { [folderDigestLabel]: digest }
+  const files = withoutFiles(volume.tracked, (path) => !hasContent && !path.includes('/'))
+  const labels = { [folderDigestLabel]: volume.digest }
   if (item.verb !== 'create') {
-    // Version 0.3 also copied untracked files. A revision stores no files, so a rollback has nothing to compare.
-    const current = listing.read === 'none' ? [] : [digest, digestFiles(inFolder(volume.files, folder))]
-    const comparison = hasContent ? (checkDigests(volume, current) ?? checkUnread(volume)) : undefined
-    const problem = checkFirstFill(volume) ?? comparison
-    return { files, nodes: [], labels, problem }
+    const isCompared = hasContent && (volume.isUndecided ?? true)
+    const comparison = isCompared
+      ? (checkDigests(volume, volume.fillDigests) ?? checkUnread(volume))
+      : undefined
+    return { files, nodes: [], labels, problem: checkFirstFill(volume) ?? comparison }
   }
   // A project's empty volume gets the digest too, so that a later deploy notices new tracked files.
-  const nodes = volume.nodes.filter(({ id }) => (files.length > 0 || volume.isProject) && nodeVolumes.has(id))
+  const nodes = volume.nodes.filter(
+    ({ id }) => (files.manifest.size > 0 || volume.isProject) && nodeVolumes.has(id),
+  )
   const [untracked] = listing.untracked
   // A folder for data usually starts empty.
   const isForData = volume.mounts.some(({ isReadOnly, service }) => !isReadOnly && !runsOnce(service.spec))
@@ -298,13 +330,16 @@ function checkDigests(volume: FolderVolume, current: readonly string[]): Problem
   const skipsMigration =
     volume.mounts.some(({ service }) => runsOnce(service.spec)) &&
     volume.listing.tracked.some((path) => /\.sql$|migrat/i.test(path))
+  // Stored files are only a part of the folder, and only a project that was just read can make a choice.
+  const canChoose = volume.isUndecided === true && volume.isListed
   return {
-    severity: skipsMigration ? 'error' : 'warning',
+    severity: canChoose || skipsMigration ? 'error' : 'warning',
     code: 'plan.volumeStale',
     message: `The folder ${volume.folder} has changed, but the volume ${volume.item.name} keeps the old files.`,
-    hint: skipsMigration
-      ? 'The migration would miss the new files. Move them to a folder that only the migration mounts, or add “:ro” to all of this folder’s mounts.'
-      : 'If the volume holds the services’ data, ignore this. Otherwise, add “:ro” to the folder’s mounts, and confirm once that the volume is left behind. Each deploy will then update the files.',
+    hint: canChoose
+      ? 'Choose “Change choices”, and decide whether deploys update its tracked files. The app’s own files stay either way.'
+      : 'If the services need the new files, deploy the project from its folder or repository, or add “:ro” to the folder’s mounts.',
+    ...(canChoose && { folderChoice: folderChoiceId(volume.folder) }),
   }
 }
 
@@ -362,8 +397,6 @@ function findFolderMount(service: DesiredService, volume: string) {
   if (folder === undefined) return null
   const isFile = Boolean(mount?.VolumeOptions?.Subpath)
   const target = isFile ? FILE_VOLUME_TARGET : cleanPath(mount?.Target ?? '')
-  const user = container?.User ?? ''
-  const [uid = 0, gid = uid] = /^\d+(:\d+)?$/.test(user) ? user.split(':').map(Number) : []
   return {
     folder,
     service,
@@ -377,7 +410,7 @@ function findFolderMount(service: DesiredService, volume: string) {
       volume: { name: volume, driver: 'local', options: {}, labels },
       image: container?.Image ?? '',
       target,
-      owner: { uid, gid },
+      user: container?.User ?? '',
       noCopy: mount?.VolumeOptions?.NoCopy === true,
     },
   }

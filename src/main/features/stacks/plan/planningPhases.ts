@@ -1,5 +1,10 @@
 // The phases of a plan that read the deployed stack and edit its files, before the two are compared.
-import type { StackPlan, StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
+import type {
+  FileChoices,
+  StackPlan,
+  StackSource,
+  StorageChoices,
+} from '../../../../shared/model/swarm/stack.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import type { StackLoader } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -63,6 +68,7 @@ export interface PlanRequest extends DomainOptions {
   /** Whether builds may read the project's folder on this computer. */
   readonly mayReadFolder?: boolean
   readonly storageNodes?: StorageChoices | undefined
+  readonly fileChoices?: FileChoices | undefined
   readonly replacedProject?: ProjectOnNode | undefined
   readonly replacement?: Replacement | undefined
   /** Pass the same loader to repeat a plan without loading its files again. */

@@ -7,7 +7,7 @@ import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { findCopyDigest, folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
-import { folderCopyLabel } from '../../../../shared/compose/folderVolumes.ts'
+import { folderCopyLabel, listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
@@ -15,6 +15,7 @@ import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import { listServices } from '../../../core/docker/api/services.ts'
 import { inspectVolume, removeVolume } from '../../storage/index.ts'
 import { removeObject } from '../deploy/applyObjects.ts'
+import { toSnapshot } from '../folders/folderHelper.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { parseLiveObject } from '../plan/readLiveSwarm.ts'
 import { toStackRequests } from '../revisions/compareRevisions.ts'
@@ -102,6 +103,7 @@ async function removeUnused(
   }
   for (const spec of specs)
     for (const name of [
+      ...listFolderVersions(spec).map(({ folder, digest }) => toSnapshot(stack, folder, digest).name),
       ...Object.values(usedObjects(spec)).flat(),
       ...listMounts(spec).map(({ Source }) => Source ?? ''),
     ])

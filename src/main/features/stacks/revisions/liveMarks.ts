@@ -1,5 +1,6 @@
 // Decides which revision of a stack is live. Jobs do not count, so a failed migration leaves the earlier one live.
 import { isDeepStrictEqual } from 'node:util'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -12,6 +13,16 @@ import { listSinceLastSuccess } from './runningRevisions.ts'
 const hasSucceeded = ({ revision }: StoredRevision): boolean => revision.outcome === 'converged'
 const mayHaveSucceeded = (each: StoredRevision): boolean =>
   hasSucceeded(each) || each.revision.outcome === 'detached'
+
+/** A deploy updates a folder's volume before its services, and Docker's rollback does not undo that. */
+function hasItsFiles({ document }: StoredRevision, later: readonly StoredRevision[]): boolean {
+  const { folders = {} } = readProjectRecord(document.source) ?? {}
+  const changesFiles = (other: StoredRevision) =>
+    Object.entries(readProjectRecord(other.document.source)?.folders ?? {}).some(
+      ([folder, digest]) => digest !== (folders[folder] ?? ''),
+    )
+  return !later.some(changesFiles) && !document.plan?.findings.some(({ code }) => code === 'plan.filesKept')
+}
 
 /**
  * @param history newest first
@@ -64,6 +75,7 @@ export function findLiveMarks(
           ['running', 'complete', 'stopped'].includes(service.health),
       )
     return (
+      hasItsFiles(each, candidates.slice(0, candidates.indexOf(each))) &&
       (hasSucceeded(each) || Object.keys(digests).every(isWorking)) &&
       [...owners]
         .filter(([name]) => name in digests || each.revision.filesUnavailable)

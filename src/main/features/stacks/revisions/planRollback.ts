@@ -1,6 +1,6 @@
 // Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { FileChoices, StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts'
 import { hasAllValues, withInheritedVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
@@ -26,6 +26,7 @@ export interface PlanRevisionOptions extends DomainOptions {
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
   /** If nobody reviews the plan, rotated secrets stay in use. */
   readonly unreviewed?: boolean | undefined
+  readonly fileChoices?: FileChoices | undefined
 }
 
 /** Throws AppError `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
@@ -62,7 +63,17 @@ export function getRevisionSource(
  */
 export async function planRevision(
   context: PlanContext,
-  { connectionId, stack, revision: id, prune, resolveImage, unreviewed, domains, email }: PlanRevisionOptions,
+  {
+    connectionId,
+    stack,
+    revision: id,
+    prune,
+    resolveImage,
+    unreviewed,
+    domains,
+    email,
+    fileChoices,
+  }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
   await context.stacks.history.sync(connectionId, stack, signal)
@@ -98,6 +109,7 @@ export async function planRevision(
         rollbackTarget: targetRevision,
         domains,
         email,
+        fileChoices,
       },
       signal,
     )

@@ -23,6 +23,8 @@ export interface Script {
    * disk.
    */
   readonly isLive?: boolean
+  /** For `runScript`. */
+  readonly input?: AsyncIterable<Uint8Array>
 }
 
 export interface VolumeShell {
@@ -75,6 +77,10 @@ export async function runScript(shell: VolumeShell, script: Script, signal: Abor
   const timer = setTimeout(() => stop.abort(), STALL_TIMEOUT_MS).unref()
   async function* stdin(): AsyncGenerator<Uint8Array> {
     yield toInput(script)
+    for await (const chunk of script.input ?? []) {
+      timer.refresh()
+      yield chunk
+    }
   }
   try {
     const running = shell.exec(toCommand(script.name), stdin(), AbortSignal.any([signal, stop.signal]))

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { createFileEntry } from '../../../core/docker/tar.ts'
 import { createVolumeWithFiles } from './createVolumeWithFiles.ts'
 
 const labels = { 'swarmdeck.folder-digest': 'abc' }
@@ -30,7 +31,7 @@ async function fill(existing: object | null, { isCopy = false, hasHelper = false
         : { status: 404, body: { message: 'not found' } }
     const change = CHANGES[`${method} ${path}`] ?? path
     changes.push(change)
-    if (change === 'remove helper') hasHelper = false
+    if (change.endsWith(' helper')) hasHelper = change === 'create helper'
     return change === fails ? { status: 500, body: { message: 'disk error' } } : { body: { Id: 'helper' } }
   })
   onTestFinished(() => fake.close())
@@ -38,8 +39,9 @@ async function fill(existing: object | null, { isCopy = false, hasHelper = false
     volume: { name: 'db', driver: 'local', options: {}, labels },
     image: 'web:1',
     target: '/db',
-    owner: { uid: 0, gid: 0 },
-    files: [{ path: 'seed.db', text: 'seed', encoding: 'utf8' as const }],
+    user: '',
+    access: 'user' as const,
+    files: [createFileEntry('seed.db', Buffer.from('seed'))],
     isCopy,
     noCopy: false,
     mountPoints: [],

@@ -1,15 +1,14 @@
 // Creates a volume on a node and copies a stack's files into it before any service mounts it.
 import { posix } from 'node:path'
 import { Readable } from 'node:stream'
-import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectContainer } from '../../../core/docker/api/containers.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
-import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
-import { modeForContent } from '../../../core/platform/fileModes.ts'
+import { readContainerOwner } from '../../../core/containers/containerOwner.ts'
+import { createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import { createVolume, inspectVolume, removeVolume, type VolumeSpec } from './volumeApi.ts'
@@ -19,11 +18,14 @@ export interface FillVolumeOptions {
   /** The service's image. Docker initializes the volume with the files that the image has at `target`. */
   readonly image: string
   readonly target: string
-  readonly owner: { readonly uid: number; readonly gid: number }
+  /** The service's `user`, which replaces the image's. */
+  readonly user: string
+  /** Who can write to the volume: that user, every user, or those that the image allows. */
+  readonly access: 'user' | 'everyone' | 'image'
   /** True if the volume must not get the image's files. */
   readonly noCopy: boolean
   /** Paths are relative to the volume. */
-  readonly files: readonly StackFile[]
+  readonly files: readonly TarEntry[]
   /** True if no service writes to the volume, so that its files can be replaced. */
   readonly isCopy: boolean
   /** Empty folders to create, for mounts inside the volume. */
@@ -43,7 +45,8 @@ export async function createVolumeWithFiles(
   signal: AbortSignal,
 ): Promise<void> {
   const { volume, files } = options
-  if (files.length === 0 && !options.noCopy) return void (await createVolume(engine, volume, signal))
+  if (files.length === 0 && !options.noCopy && options.access === 'image')
+    return void (await createVolume(engine, volume, signal))
   const existing = await inspectVolume(engine, volume.name, signal)
   // A volume with other labels is not from an earlier attempt. Someone has put data into it since the plan.
   const labels = existing === null || options.isCopy ? volume.labels : existing.Labels
@@ -65,7 +68,7 @@ export async function createVolumeWithFiles(
 
 async function upload(
   engine: Engine,
-  { volume, image, target, owner, files, mountPoints, noCopy, isCopy }: FillVolumeOptions,
+  { volume, image, target, user, access, files, mountPoints, noCopy, isCopy }: FillVolumeOptions,
   registryAuth: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
@@ -74,6 +77,7 @@ async function upload(
   const body = {
     Image: image,
     Cmd: ['true'],
+    User: user,
     Labels: { [copyLabel]: volume.name },
     HostConfig: {
       NetworkMode: 'none',
@@ -85,21 +89,23 @@ async function upload(
   if (isCopy) await removeContainer(engine, name, signal)
   if ((await orNull(inspectContainer(engine, name, signal))) === null)
     await createContainer(engine, body, { about: subject, logins: registryAuth, name }, signal)
-  // Without the image's folder, the volume belongs to root, so the image's user needs write permission.
-  const writable = noCopy ? 0o222 : 0
+  const owner = isCopy ? { uid: 0, gid: 0 } : await readContainerOwner(engine, name, signal)
+  // An image that starts as root may switch to any user. It sets up an empty folder itself, as under Compose.
+  const isShared = access === 'everyone' || (access === 'user' && owner.uid === 0 && files.length > 0)
+  const writable = isShared || (noCopy && owner.uid === 0 && !isCopy) ? 0o222 : 0
   const inParent = (path: string): string => posix.join(posix.basename(target), path)
-  const entries = files.map(({ path, text, encoding }) => {
-    const bytes = Buffer.from(text, encoding)
-    return {
-      ...createFileEntry(inParent(path), bytes, modeForContent(bytes) | writable),
-      owner,
-      mtime: new Date(),
-    }
-  })
-  const parents = noCopy ? ['.', ...files.flatMap(({ path }) => listParents(path))] : []
+  const entries = files.map((file) => ({
+    ...file,
+    path: inParent(file.path),
+    mode: file.mode | writable,
+    owner,
+  }))
+  const setsFolders = writable !== 0 || noCopy || (access === 'user' && owner.uid !== 0)
+  const parents = setsFolders ? ['.', ...files.flatMap(({ path }) => listParents(path))] : []
   const folders = [...new Set([...parents, ...mountPoints])].map((path) => ({
     path: inParent(path),
     mode: 0o755 | writable,
+    owner,
     content: { kind: 'folder' } as const,
   }))
   const archive = Readable.from(createTarStream([...folders, ...entries]))

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { getFindingTone, sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
-import type { ComposeLocation, PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeLocation, FileChoices, PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { keys } from '../../../api/queries.ts'
 import { Panel } from '../../../ui/page/Panel.tsx'
@@ -13,6 +13,7 @@ import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import { EditServiceButton } from './EditServiceButton.tsx'
+import { FileConflictButtons } from './FileConflictButtons.tsx'
 import { setDnsrr } from '../../../../shared/compose/setDnsrr.ts'
 import classes from './Plan.module.css'
 
@@ -24,6 +25,7 @@ export interface PlanFindingsProps {
   readonly files?: EditableFiles | undefined
   readonly stack?: string
   readonly onKeepImages?: () => void
+  readonly onFileChoices?: (choices: FileChoices) => void
 }
 
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
@@ -35,6 +37,7 @@ export function PlanFindings({
   files,
   stack = '',
   onKeepImages,
+  onFileChoices,
 }: PlanFindingsProps) {
   if (findings.length === 0) return null
   return (
@@ -78,6 +81,9 @@ export function PlanFindings({
               )}
               {finding.dnsrrServices !== undefined && files !== undefined && (
                 <DnsrrButton files={files} services={finding.dnsrrServices} />
+              )}
+              {finding.conflicts !== undefined && onFileChoices !== undefined && (
+                <FileConflictButtons {...finding.conflicts} onChoose={onFileChoices} />
               )}
               {finding.newName !== undefined && files !== undefined && (
                 <RenameInFileButton files={files} newName={finding.newName} />

@@ -10,6 +10,7 @@ import type { AppErrorData } from '../../../../shared/errors.ts'
 import { isPlanChanged } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import {
+  type FileChoices,
   type StackPlan,
   type StackSource,
   type StorageChoices,
@@ -82,7 +83,8 @@ const resolveChoices = [
 ]
 
 const isProminent = ({ severity, code }: PlanFinding): boolean =>
-  severity !== 'note' || ['plan.imagesKept', 'plan.projectReplaced', 'plan.domain'].includes(code)
+  severity !== 'note' ||
+  ['plan.imagesKept', 'plan.projectReplaced', 'plan.domain', 'plan.fileReplaced'].includes(code)
 
 export function PlanStep(props: PlanStepProps) {
   const { connectionId, stack, planned, renderHead, onShow, onSource, onCancel, onAccepted } = props
@@ -188,6 +190,9 @@ export function PlanStep(props: PlanStepProps) {
                 run.reset()
                 setChoices({ ...choices, keepImages: true })
               }}
+              onFileChoices={(chosen) =>
+                setChoices({ ...choices, fileChoices: { ...choices.fileChoices, ...chosen } })
+              }
               {...findingProps}
             />
             {!isStorageSettled && storage}
@@ -362,6 +367,7 @@ interface PlanOptions {
   readonly resolveImage: StackPlan['resolveImage']
   readonly keepImages?: boolean
   readonly pull?: boolean
+  readonly fileChoices?: FileChoices
 }
 
 interface PlanState {
@@ -393,7 +399,7 @@ function usePlan(
   storageNodes: StorageChoices | undefined,
 ): PlanState {
   const client = useClient()
-  const { prune, resolveImage, keepImages, pull, isProject, rebuild } = options
+  const { prune, resolveImage, keepImages, pull, fileChoices, isProject, rebuild } = options
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
@@ -416,6 +422,7 @@ function usePlan(
       resolveImage,
       keepImages,
       pull,
+      fileChoices,
       storageNodes,
       lastVolumeCreation,
       rebuild,
@@ -437,11 +444,12 @@ function usePlan(
               unedited: planned.unedited,
               ...(isProject && domainOptions),
               storageNodes,
+              fileChoices,
             },
             { signal },
           )
         : client.stacks.planRevision(
-            { connectionId, stack, revision: planned.revision, prune, resolveImage },
+            { connectionId, stack, revision: planned.revision, prune, resolveImage, fileChoices },
             { signal },
           ),
     staleTime: Infinity,

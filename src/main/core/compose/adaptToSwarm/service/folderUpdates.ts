@@ -59,7 +59,8 @@ export function adaptFolderUpdates(bind: RelativeBind, isKept: boolean): boolean
       : way === UNDECIDED.id && previous
         ? `${source} is no longer in a Git checkout, so all of its files would be sent`
         : undefined
-  if (!stack.adaptations.some((each) => each.id === id))
+  if (!stack.adaptations.some((each) => each.id === id)) {
+    if (way === UNDECIDED.id) stack.mountRecord.undecidedFolders.push(folder)
     context.propose({
       key: 'volumes',
       id,
@@ -76,6 +77,7 @@ export function adaptFolderUpdates(bind: RelativeBind, isKept: boolean): boolean
       way,
       report: () => (problem ? ['error', 'folderUnread'] : undefined),
     })
+  }
   if (way !== 'update' || digest === undefined) return false
   stack.mountRecord.folders[folder] = digest
   setAssignment(context.node, 'labels', ...toFilesLabel({ folder, digest, target: bind.cleanTarget }))

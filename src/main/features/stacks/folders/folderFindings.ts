@@ -1,0 +1,79 @@
+// The plan's findings about the update of a folder's volume.
+import { posix } from 'node:path'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { FolderChanges } from './compareFolder.ts'
+import { listUpdatedFolders, type UpdatedFolder } from './updatedFolders.ts'
+import { toReplacedVolume } from './updateFolder.ts'
+
+type Folder = Pick<UpdatedFolder, 'folder' | 'volume'>
+
+const about = ({ volume }: Folder) => ({ item: volume, kind: 'volume', place: null }) as const
+const MAX_NAMED_FILES = 10
+
+/** @param isUnknown true if the files of the last deploy are not stored, so that either side may have changed */
+export function conflict(mounted: Folder, all: FolderChanges['conflicts'], isUnknown: boolean): PlanFinding {
+  const { folder, volume } = mounted
+  const paths = [...new Set(all.map(({ path }) => posix.join(folder, path)))]
+  const fixed = all.find(({ canReplace }) => !canReplace)
+  const names = formatList(paths, MAX_NAMED_FILES)
+  const canReplace = all.some((each) => each.canReplace)
+  return {
+    ...about(mounted),
+    severity: 'error',
+    code: 'plan.fileConflict',
+    message: isUnknown
+      ? `The volume ${volume} has another version of ${names}, which the app may have written.`
+      : `Both the project and the volume ${volume} have changed ${names}.`,
+    hint: fixed
+      ? `To update ${fixed.path}, move the link, folder or file that is in its way.`
+      : 'Decide which version to use. Swarmdeck saves a copy of a file that it replaces.',
+    conflicts: { folder, paths, canReplace },
+  }
+}
+
+export const replaced = (mounted: Folder, stack: string, paths: readonly string[]): PlanFinding => ({
+  ...about(mounted),
+  severity: 'note',
+  code: 'plan.fileReplaced',
+  message: `The app’s version of ${formatList(paths)} will be saved in the volume ${toReplacedVolume(stack, mounted.folder)}.`,
+  hint: '',
+})
+
+export const notStored = (mounted: Folder): PlanFinding => ({
+  ...about(mounted),
+  severity: 'warning',
+  code: 'plan.filesKept',
+  message: `The volume ${mounted.volume} keeps its current files, because this version of ${mounted.folder} is not stored on the nodes.`,
+  hint: 'To change them, deploy the commit that you need from the project’s folder or repository.',
+})
+
+type Services = ReadonlyArray<{ readonly spec: ServiceSpec }>
+
+/** A revision from before a volume got updates says nothing about its files. */
+export const findLeftVolumes = (live: Services, desired: Services): PlanFinding[] =>
+  listUpdatedFolders(live)
+    .filter(({ volume }) =>
+      desired.some(({ spec }) => listMounts(spec).some(({ Source }) => Source === volume)),
+    )
+    .filter(({ volume }) => !listUpdatedFolders(desired).some((each) => each.volume === volume))
+    .map(notStored)
+
+export const unreachable = (mounted: Folder, nodes: readonly SwarmNode[]): PlanFinding => ({
+  ...about(mounted),
+  severity: 'error',
+  code: 'plan.volumeUnchecked',
+  message: `The files of ${mounted.folder} cannot be updated, because ${formatList(nodes.map(({ hostname }) => hostname)) || `the node of ${mounted.volume}`} cannot be reached.`,
+  hint: 'Add each node to ~/.ssh/known_hosts, or restore its connection.',
+})
+
+export const unchecked = (mounted: Folder, reason: string, isUnchanged: boolean): PlanFinding => ({
+  ...about(mounted),
+  severity: isUnchanged ? 'warning' : 'error',
+  code: 'plan.volumeUnchecked',
+  message: `The volume ${mounted.volume} could not be compared with ${mounted.folder}. ${reason}`,
+  hint: 'Check the node and the volume. If the service’s image has no shell, the node must be able to pull BusyBox.',
+})

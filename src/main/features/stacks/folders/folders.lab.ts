@@ -1,0 +1,166 @@
+// Mounted folders on a real swarm: their owners, large folders, and volumes that version 0.4 filled.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { chmodSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { requestFromNodes } from '../../../../testing/compose/notesProject.ts'
+import { libraryFiles, siteFiles } from '../../../../testing/compose/siteProject.ts'
+import { connectTestApp, formatOperation } from '../../../../testing/lab/labApp.ts'
+import { createProjectFolder, labTerminal } from '../../../../testing/stacks/projectFolder.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+
+const RELEASE = '74f928b80'
+const root = join(import.meta.dirname, '../../../../..')
+const hasRelease = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: root }).status === 0
+const IMAGE = 'registry.lab:5000/web:1.0'
+
+describe.skipIf(!canStartLab)('mounted folders', { timeout: 400_000 }, () => {
+  let lab: FreshLab
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 1, managers: 1 })
+  }, 600_000)
+  afterAll(() => lab?.down())
+
+  const sh = async (script: string) => (await lab.exec('node1', 'sh', '-ec', script)).trim()
+  const inTask = async (service: string, script: string, user = '') =>
+    sh(`docker exec -u '${user}' $(docker ps -qf name=${service}) busybox sh -ec '${script}'`)
+  const request = (port: number, query = '') =>
+    requestFromNodes([lab.address('node1')], port, `cgi-bin/site?${query}`)
+  function createProject(
+    name: string,
+    files: Readonly<Record<string, string>>,
+    create = createProjectFolder,
+  ) {
+    const project = create(name, files, labTerminal(lab, [1]))
+    if ('www/cgi-bin/site' in files) chmodSync(join(project.folder, 'www/cgi-bin/site'), 0o755)
+    const repository = new TestRepository(project.folder)
+    repository.commit('Start')
+    async function succeed(command: string) {
+      const { code, out, err } = await project.run(command)
+      expect(code, out + err).toBe(0)
+      return out + err
+    }
+    return { ...project, repository, succeed }
+  }
+
+  test('belong to the image’s user, also if they are empty or the image switches its user later', async () => {
+    const project = createProject('owners', {
+      'compose.yaml': `services:
+  named: { build: ., volumes: [./media:/media, ./storage:/storage], stop_grace_period: 0s, restart: always }
+  root: { image: ${IMAGE}, volumes: [./www:/site], stop_grace_period: 0s, restart: always }`,
+      Dockerfile: `FROM ${IMAGE}
+RUN echo app:x:1234:4321::/:/bin/sh >>/etc/passwd && busybox mkdir /storage
+USER app
+CMD ["sleep", "1000"]`,
+      'media/covers/a.png': 'a',
+      'storage/.gitkeep': '',
+      'www/uploads/logo.png': 'logo',
+    })
+    await project.succeed('up')
+    project.repository.commit('Add a folder', { 'media/new/b.png': 'b', 'www/cache/.htaccess': 'deny' })
+    await project.succeed('up')
+    const writes = 'touch /media/covers/a.png /media/new/c.png /storage/app.db'
+    expect(await inTask('owners_named', `${writes}; busybox stat -c %u:%g /media/new/b.png`)).toBe(
+      '1234:4321',
+    )
+    expect(await inTask('owners_root', 'touch /site/uploads/a /site/cache/a; echo done', '33')).toBe('done')
+  })
+
+  test('can be large and read-only', async () => {
+    const project = createProject('large', {
+      'compose.yaml': `services: { web: { image: ${IMAGE}, volumes: [./www:/site:ro], stop_grace_period: 0s, restart: always } }`,
+      ...libraryFiles(1000, 'first'),
+    })
+    await project.succeed('up')
+    project.repository.commit('Change', { 'www/lib/0/0.php': 'second', 'www/lib/1/1.php': null })
+    await project.succeed('up')
+    const read = () =>
+      inTask('large_web', 'echo $(cat /site/lib/0/0.php) $(busybox find /site -type f | busybox wc -l)')
+    expect(await read()).toBe('second 999')
+    await project.succeed('rollback')
+    expect(await read()).toBe('first 0 1000')
+  })
+
+  test('follow a repository’s branch', async () => {
+    const { repository } = createProject('branch', { ...siteFiles('8081'), ...libraryFiles(500, 'lib') })
+    const app = await connectTestApp(
+      () => lab.ssh('node1'),
+      () => [],
+    )
+    onTestFinished(async () => void (await app.close()))
+    const { stacks } = app.app.handlers
+    const target = { connectionId: app.connectionId, stack: 'branch' }
+    const read = await stacks.readGit({ url: repository.url, ref: '', path: '' }, app.context)
+    const { source } = await stacks.adapt({ ...target, source: read, choices: {} }, app.context)
+    const plan = await stacks.plan({ ...target, source, prune: false, resolveImage: 'always' }, app.context)
+    const first = await app.runToEnd({ kind: 'stack.deploy', stack: 'branch', plan: plan.id })
+    expect(first.state, formatOperation(first)).toBe('converged')
+    await request(8081, 'upload=cat.jpg')
+    repository.commit('Describe the site', { 'README.md': 'A site' })
+    repository.commit('Change the page', { 'www/index.html': 'index 1\n' })
+    expect((await stacks.newCommits(target, app.context))?.commits).toMatchObject([
+      { subject: 'Change the page' },
+    ])
+    const second = await app.runToEnd({ kind: 'stack.deployNewest', stack: 'branch' })
+    expect(second.state, formatOperation(second)).toBe('converged')
+    expect(await request(8081)).toMatch(/index 1.*cat\.jpg/s)
+
+    repository.commit('Break the site', {
+      'www/index.html': 'index 2\n',
+      'compose.yaml': siteFiles('8081')['compose.yaml']?.replace('command: httpd', 'command: missing') ?? '',
+    })
+    const broken = await app.runToEnd({ kind: 'stack.deployNewest', stack: 'branch' })
+    expect(broken.detail).toContain('The new files of www stay in place until you roll back')
+    await sh('docker service rollback -q branch_web')
+    const isLive = async () =>
+      (await stacks.revisions(target, app.context)).filter(({ live }) => live === 'all')
+    expect(await request(8081)).toContain('index 2')
+    expect(await isLive()).toEqual([])
+    const rolledBack = await createProjectFolder('branch', siteFiles('8081'), labTerminal(lab, [1])).run(
+      'rollback',
+    )
+    expect(rolledBack.code, rolledBack.out + rolledBack.err).toBe(0)
+    expect(await request(8081)).toMatch(/index 1.*cat\.jpg/s)
+    await expect.poll(isLive).toMatchObject([{ number: 4 }])
+  })
+
+  test.skipIf(!hasRelease)(
+    'that version 0.4 filled restart nothing until their owner chooses updates',
+    async () => {
+      const released = mkdtempSync(join(tmpdir(), 'swarmdeck-release-'))
+      onTestFinished(() => rmSync(released, { recursive: true, force: true }))
+      execFileSync(
+        'sh',
+        ['-c', `git archive ${RELEASE} src e2e scripts package.json | tar -x -C "$0"`, released],
+        { cwd: root },
+      )
+      symlinkSync(join(root, 'node_modules'), join(released, 'node_modules'))
+      const old: { createProjectFolder: typeof createProjectFolder } = await import(
+        join(released, 'src/testing/stacks/projectFolder.ts')
+      )
+      const files = siteFiles('8080')
+      await createProject('site', files, old.createProjectFolder).succeed('up')
+      await request(8080, 'edit=index.html')
+      const tasks = await sh('docker service ps -q site_web')
+
+      const project = createProject('site', files)
+      expect(await project.succeed('up')).not.toContain('Warning')
+      project.repository.commit('Add a page', { 'www/new.html': 'new\n' })
+      const refused = await project.run('up --yes')
+      expect(refused.code).toBe(1)
+      expect(refused.err).toContain('--choose folders.www=update')
+      await project.succeed('up --choose folders.www=keep')
+      await project.succeed('up')
+      expect(await sh('docker service ps -q site_web')).toBe(tasks)
+
+      // The files of the first deploy are not stored, so either side may have changed the page.
+      const conflict = await project.run('up --choose folders.www=update')
+      expect(conflict.err).toContain('--keep-file www/index.html')
+      await project.succeed('up --choose folders.www=update --keep-file www/index.html')
+      expect(await request(8080)).toMatch(/edited by the app.*new\.html:new/s)
+      expect(await project.succeed('rollback site 1')).toContain('keeps its current files')
+    },
+  )
+})

@@ -1,0 +1,216 @@
+// Plans the update of the tracked files in the volumes of a project's writable folders.
+import { posix } from 'node:path'
+import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { isDatabaseFile } from '../../../../shared/databases/databaseFiles.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { FileChoices, PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import type { Manifest } from '../../../core/compose/folderManifest.ts'
+import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
+import { findEligibleNodes } from '../../services/index.ts'
+import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { LiveService } from '../plan/readLiveSwarm.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { listSinceLastSuccess } from '../revisions/runningRevisions.ts'
+import type { FolderChanges, FolderRules, FolderVersions } from './compareFolder.ts'
+import * as findings from './folderFindings.ts'
+import { toMount, toSnapshot, type Helper, type WithHelper } from './folderHelper.ts'
+import { readManifests } from './folderScripts.ts'
+import { listUpdatedFolders, type UpdatedFolder } from './updatedFolders.ts'
+import type { ProjectFolder } from './readProjectFolders.ts'
+import { compareVolume, type FolderUpdate } from './updateFolder.ts'
+
+export interface FolderContext {
+  readonly withHelper: WithHelper
+  readonly stack: string
+  readonly services: readonly DesiredService[]
+  readonly live: readonly LiveService[]
+  readonly nodes: readonly SwarmNode[]
+  readonly nodeVolumes: VolumesByNode
+  /** Newest first. */
+  readonly history: readonly StoredRevision[]
+  readonly folders: ReadonlyMap<string, ProjectFolder>
+  /** The volumes that this deploy creates and fills. */
+  readonly filled: ReadonlySet<string>
+  readonly choices: FileChoices
+  readonly signal: AbortSignal
+}
+
+export interface PlannedFolder {
+  readonly volume: string
+  readonly updates?: readonly FolderUpdate[]
+  /** Set if the deploy changes the volume's files. */
+  readonly note?: string
+  readonly finding?: PlanFinding
+}
+
+export const planFolderUpdates = (context: FolderContext): Promise<PlannedFolder[]> =>
+  Promise.all(listUpdatedFolders(context.services).map((each) => planFolder(each, context)))
+
+async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promise<PlannedFolder> {
+  const { stack, nodeVolumes, signal } = context
+  const { folder, digest, volume, users } = mounted
+  const project = context.folders.get(folder)
+  const files = project?.digest === digest ? project.tracked : undefined
+  const findVolume = ({ id }: SwarmNode) => nodeVolumes.get(id)?.find(({ name }) => name === volume)
+  const listSnapshots = ({ id }: SwarmNode): string[] =>
+    (nodeVolumes.get(id) ?? []).flatMap(({ name, stack: owner, folderDigest = '' }) =>
+      owner === stack && name === toSnapshot(stack, folder, folderDigest).name ? folderDigest : [],
+    )
+  const eligible = context.nodes.filter((node) =>
+    users.some(({ name, spec }) => findEligibleNodes(name, spec, [node]).length > 0),
+  )
+  const [existing] = context.nodes.flatMap((node) => findVolume(node) ?? [])
+  const { Name, Options } = mounted.mount.VolumeOptions?.DriverConfig ?? {}
+  const options = existing?.options ?? { ...Options, driver: Name ?? '' }
+  const isShare = !['local', 'bind'].includes(volumeKind(options['driver'] || 'local', options))
+  const reachable = eligible.filter(({ id }) => nodeVolumes.has(id))
+  const holders = reachable.filter((node) => findVolume(node) !== undefined)
+  const isNew = context.filled.has(volume)
+  // One node is enough for a share. The node with its snapshots needs only the changed files.
+  const [shareNode] = (existing ? holders : reachable).toSorted(
+    (a, b) => listSnapshots(b).length - listSnapshots(a).length,
+  )
+  const targets = isShare ? [shareNode ?? []].flat() : isNew ? reachable : holders
+  const unreachable = isShare && shareNode ? [] : eligible.filter((node) => !reachable.includes(node))
+  const expected = isNew ? [digest] : listAppliedDigests(mounted, context, existing?.folderDigest)
+  const isUnchanged = expected.every((each) => each === digest)
+  if (!isNew && !isUnchanged && (unreachable.length > 0 || (targets.length === 0 && existing)))
+    return { volume, finding: findings.unreachable(mounted, unreachable) }
+
+  const rules = toRules(mounted, context)
+  const wanted = users.map(({ spec }) => imageOf(spec))
+  const running = users.flatMap(({ live }) => (live ? imageOf(live.spec) : []))
+  const toUpdate = (node: SwarmNode, versions: FolderVersions, source: FolderUpdate['source']) => ({
+    ...mounted,
+    stack,
+    node,
+    images: [...running, ...wanted],
+    isShare,
+    versions,
+    rules,
+    source,
+    base: [...expected, ...listSnapshots(node)].find(
+      (each) => each !== digest && listSnapshots(node).includes(each),
+    ),
+    replacesFiles: false,
+    isFilled: isNew,
+  })
+  if (isNew || existing === undefined) {
+    // Only a new share can have files already. The deploy compares them before it writes any.
+    const versions = files && { next: files.manifest, applied: null, kept: [] }
+    if (versions) return { volume, updates: targets.map((node) => toUpdate(node, versions, files)) }
+    return { volume, ...(!isUnchanged && { finding: findings.notStored(mounted) }) }
+  }
+  const stored = new Set(context.nodes.flatMap(listSnapshots))
+  const isForced = Object.values(context.choices).includes('replace')
+  if (isUnchanged && !isForced && stored.size <= 1 && (stored.has(digest) || files === undefined))
+    return { volume }
+
+  const manifests = new Map<string, Manifest>()
+  const sources = new Map<string, SwarmNode>()
+  // An image that is not built yet cannot run a helper.
+  const images = [...running, ...wanted.filter((image) => parseBuiltImage(image) === null)]
+  const visit = <T>(node: SwarmNode, work: (helper: Helper) => Promise<T>) => {
+    const digests = listSnapshots(node).filter((each) => !manifests.has(each))
+    const snapshots = digests.map((each) => [each, toMount(toSnapshot(stack, folder, each), true)] as const)
+    const mounts = {
+      ...Object.fromEntries(snapshots),
+      ...(targets.includes(node) && { volume: mounted.mount }),
+    }
+    return context.withHelper({ node, volume, images, mounts }, signal, async (helper) => {
+      for (const [each, manifest] of await readManifests(helper.shell, digests, signal)) {
+        manifests.set(each, manifest)
+        sources.set(each, node)
+      }
+      return work(helper)
+    })
+  }
+  try {
+    // After a move, the earlier snapshots are on another node.
+    const local = new Set(targets.slice(0, 1).flatMap(listSnapshots))
+    for (const node of context.nodes)
+      if (listSnapshots(node).some((each) => !local.has(each) && !manifests.has(each)))
+        await visit(node, async () => {})
+    const updates: FolderUpdate[] = []
+    const all: FolderChanges[] = []
+    for (const node of targets) {
+      const isStored = await visit(node, async (helper) => {
+        const [next, source] = [files?.manifest ?? manifests.get(digest), files ?? sources.get(digest)]
+        if (next === undefined || source === undefined) return false
+        const [first, ...later] = expected.map(
+          (each) => manifests.get(each) ?? (each === digest ? next : null),
+        )
+        // A deploy that left no snapshot has written no file.
+        const applied = first ? [first, ...later.filter((each) => each !== null)] : null
+        const update = toUpdate(node, { next, applied, kept: [...manifests.values()] }, source)
+        const { changes } = await compareVolume(helper, update, signal)
+        all.push(changes)
+        if (changes.write.length + changes.remove.length > 0 || !manifests.has(digest))
+          updates.push({ ...update, replacesFiles: changes.replaced.length > 0 })
+        return true
+      })
+      if (!isStored) return { volume, ...(!isUnchanged && { finding: findings.notStored(mounted) }) }
+    }
+    const list = (kind: 'write' | 'remove' | 'replaced') => [...new Set(all.flatMap((each) => each[kind]))]
+    const conflicts = all.flatMap((each) => each.conflicts)
+    const finding =
+      conflicts.length > 0
+        ? findings.conflict(mounted, conflicts, !manifests.has(expected[0] ?? '') && !isUnchanged)
+        : list('replaced').length > 0
+          ? findings.replaced(mounted, stack, list('replaced'))
+          : undefined
+    const note = [
+      ...(list('write').length > 0 ? [`${formatList(list('write'))} will be updated`] : []),
+      ...(list('remove').length > 0 ? [`${formatList(list('remove'))} will be deleted`] : []),
+    ].join('; ')
+    return { volume, updates, ...(note && { note }), ...(finding && { finding }) }
+  } catch (error) {
+    signal.throwIfAborted()
+    return { volume, finding: findings.unchecked(mounted, errorMessage(error), isUnchanged) }
+  }
+}
+
+/**
+ * Returns the digests of the versions that the volume may have. The first is the last one that it had in full, or
+ * is empty if that is unknown.
+ * @param firstFill the digest of the files that the volume started with
+ */
+function listAppliedDigests(
+  { folder, digest, volume }: UpdatedFolder,
+  { history, live, folders }: FolderContext,
+  firstFill = '',
+): string[] {
+  const digestOf = ({ document }: StoredRevision) => readProjectRecord(document.source)?.folders[folder] ?? ''
+  const recent = listSinceLastSuccess(history)
+  const success = recent.find(({ revision }) => revision.outcome === 'converged')
+  const users = live.filter(({ spec }) => listMounts(spec).some(({ Source }) => Source === volume))
+  const running = users.flatMap(({ spec }) =>
+    listFolderVersions(spec).flatMap((each) => (each.folder === folder ? each.digest : [])),
+  )
+  // The history says nothing about a volume that is new to the stack, such as a share.
+  const isKnown =
+    users.length > 0 || success?.document.plan?.items.some(({ name }) => name === volume) === true
+  const filled = folders.get(folder)?.fillDigests.includes(firstFill) ? digest : firstFill
+  const first = (isKnown && success && digestOf(success)) || (running[0] ?? filled)
+  return [...new Set([first, ...[...recent.map(digestOf), ...running].filter(Boolean)])]
+}
+
+function toRules({ folder, isHidden }: UpdatedFolder, { choices, folders }: FolderContext): FolderRules {
+  // The choice for a file takes precedence over that for its folder.
+  const chosen = Object.entries(choices)
+    .map(([path, choice]) => [posix.normalize(path).replace(/(.)\/$/, '$1'), choice] as const)
+    .toSorted(([a], [b]) => b.length - a.length)
+  const isPrivate = folders.get(folder)?.isPrivate
+  return {
+    isSkipped: (path) => isDatabaseFile(path) || isHidden(path) || isPrivate?.(path) === true,
+    choiceFor: (path) => chosen.find(([each]) => isAtOrBelow(posix.join(folder, path), each))?.[1],
+  }
+}

@@ -1,0 +1,61 @@
+// Plans all work on a project's mounted folders: the first fill of their volumes, and their later updates.
+import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import { withPath } from '../../../../shared/util/json.ts'
+import type { PlanDeps, PlanOptions } from '../plan/createDeployPlan.ts'
+import type { ObservedSwarm } from '../plan/observeSwarm.ts'
+import type { ComparedService } from '../plan/planServices.ts'
+import { planVolumeFiles } from '../plan/planVolumeFiles.ts'
+import { runsOnce } from '../startOrder/readStartOrder.ts'
+import { replicaCount } from '../../services/index.ts'
+import { findLeftVolumes } from './folderFindings.ts'
+import type { WithHelper } from './folderHelper.ts'
+import { planFolderUpdates } from './planFolderUpdates.ts'
+import { readProjectFolders } from './readProjectFolders.ts'
+import { listUpdatedFolders } from './updatedFolders.ts'
+
+/** @param volumes the volume items of the plan */
+export async function planFolders<Service extends ComparedService>(
+  { volumes, services }: { readonly volumes: readonly PlanItem[]; readonly services: readonly Service[] },
+  { nodes, inspection, stackServices: live }: ObservedSwarm,
+  { stacks, history, withHelper, signal }: PlanDeps & { readonly withHelper: WithHelper },
+  { stack, files, listings, fileChoices: choices = {}, ...options }: PlanOptions,
+) {
+  const source = { ...options.source, files, listings }
+  const folders = await readProjectFolders(services, { ...options, source, git: stacks.git }, signal)
+  const nodeVolumes = inspection.volumes
+  const first = planVolumeFiles(volumes, services, { ...source, folders }, nodes, nodeVolumes)
+  const filled = new Set(first.fills.map(({ volume }) => volume.name))
+  const context = { stack, services, live, nodes, nodeVolumes, history, folders, filled, choices }
+  const planned = await planFolderUpdates({ ...context, withHelper, signal })
+  const notes = new Map(planned.flatMap(({ volume, note }) => (note ? [[volume, note]] : [])))
+  const outdated = listUpdatedFolders(services).flatMap(({ volume, users }) =>
+    notes.has(volume) ? users : [],
+  )
+  return {
+    ...first,
+    items: first.items.map((item): PlanItem => {
+      const note = notes.get(item.name)
+      return note === undefined ? item : { ...item, verb: 'update', note }
+    }),
+    services: services.map((each) => (outdated.includes(each) ? withRestart(each) : each)),
+    updates: planned.flatMap(({ updates = [] }) => updates),
+    findings: [
+      ...first.findings,
+      ...planned.flatMap(({ finding }) => finding ?? []),
+      ...(options.rollbackTarget ? findLeftVolumes(live, services) : []),
+    ],
+  }
+}
+
+/** After a failed deploy or a restore, a service has the right spec, but may have loaded other files. */
+function withRestart<Service extends ComparedService>(service: Service): Service {
+  const { spec, live, item } = service
+  if (live === null || item.restarts || runsOnce(spec)) return service
+  const note = 'Restarts, because its mounted files change'
+  return {
+    ...service,
+    changes: true,
+    spec: withPath(spec, ['TaskTemplate', 'ForceUpdate'], (live.spec.TaskTemplate?.ForceUpdate ?? 0) + 1),
+    item: { ...item, verb: 'update', restarts: true, tasks: replicaCount(spec) ?? 1, note },
+  }
+}

@@ -1,0 +1,44 @@
+// Finds the volumes in which a stack's services expect a version of a folder's tracked files.
+import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
+import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import type { DesiredService } from '../plan/pendingPlans.ts'
+
+export interface UpdatedFolder<Service = DesiredService> {
+  readonly folder: string
+  readonly digest: string
+  readonly volume: string
+  readonly mount: MountSpec
+  readonly users: readonly Service[]
+  /** Whether another mount covers this path of the folder in every service. */
+  readonly isHidden: (path: string) => boolean
+}
+
+export function listUpdatedFolders<Service extends { readonly spec: ServiceSpec }>(
+  services: readonly Service[],
+): Array<UpdatedFolder<Service>> {
+  const uses = services.flatMap((service) =>
+    listFolderVersions(service.spec).flatMap(({ target: written, ...version }) => {
+      const target = cleanPath(written)
+      const mounts = listMounts(service.spec).map((each) => ({
+        ...each,
+        Target: cleanPath(each.Target ?? ''),
+      }))
+      const mount = mounts.find(({ Type, Target }) => Type === 'volume' && Target === target)
+      const nested = mounts.filter(({ Target }) => Target !== target && isWithin(Target, target))
+      const isHidden = (path: string) => nested.some(({ Target }) => isWithin(`${target}/${path}`, Target))
+      return mount?.Source ? { ...version, volume: mount.Source, mount, service, isHidden } : []
+    }),
+  )
+  return [...Map.groupBy(uses, ({ volume }) => volume).values()].flatMap((all) =>
+    all.slice(0, 1).map(({ folder, digest, volume, mount }) => ({
+      folder,
+      digest,
+      volume,
+      mount,
+      users: all.map(({ service }) => service),
+      isHidden: (path: string) => all.every(({ isHidden }) => isHidden(path)),
+    })),
+  )
+}
