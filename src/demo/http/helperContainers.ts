@@ -66,7 +66,11 @@ export const listHelperContainers = (localNode: DemoNode | undefined) =>
     node === localNode ? [{ ...summary, State: state, Mounts: [] }] : [],
   )
 
-export const isHelperContainer = (id: string): boolean => containers.has(id)
+const findHelper = (idOrName: string): HelperContainer | undefined =>
+  containers.get(idOrName) ??
+  [...containers.values()].find(({ summary }) => summary.Names.includes(`/${idOrName}`))
+
+export const isHelperContainer = (idOrName: string): boolean => findHelper(idOrName) !== undefined
 export const getHelperVolume = (id: string): string => containers.get(id)?.volume ?? ''
 export const getDebuggedContainer = (id: string): string | undefined => containers.get(id)?.sharesWith
 
@@ -85,10 +89,10 @@ export function setHelperContainerState(id: string, to: 'start' | 'stop'): boole
 
 /** GET /containers/{id}/json. Null if the ID is not a helper container. */
 export function inspectHelperContainer(id: string): object | null {
-  const found = containers.get(id)
+  const found = findHelper(id)
   if (found === undefined) return null
   const State = { Status: found.state, Running: found.state === 'running', ExitCode: 0, Error: '' }
-  return { Id: id, State, Config: {}, NetworkSettings: { Networks: {} } }
+  return { Id: found.summary.Id, State, Config: {}, NetworkSettings: { Networks: {} } }
 }
 
 /** Generates a deterministic set of files for the container's volume. */

@@ -51,6 +51,24 @@ test.each([
   expect(findPreviousRelease([...newer, release(1, 'a')])?.revision.number).toBe(expected)
 })
 
+test.each([
+  ['skips a project’s move', 'node.hostname == node2', 1],
+  ['undoes another edit of its constraints', 'node.hostname == node1, node.labels.zone == b', 2],
+])('a rollback %s', (_, constraints, expected) => {
+  const placed = (number: number, image: string, list = 'node.hostname == node1') => {
+    const text = `services: { web: { deploy: { placement: { constraints: [${list}] } } } }\nx-swarmdeck: { origin: folder }`
+    const source = {
+      files: [{ path: 'a.yml', text, encoding: 'utf8' as const }],
+      compose: ['a.yml'],
+      env: {},
+      profiles: [],
+    }
+    return revisionFixture(number, { source, digests: { web: { image, 'placement.constraints': list } } })
+  }
+  const history = [placed(3, 'b', constraints), placed(2, 'b'), placed(1, 'a')]
+  expect(findPreviousRelease(history)?.revision.number).toBe(expected)
+})
+
 test('a rebuilt local image is a release that cannot be rolled back', () => {
   const images = { web: 'app:latest' }
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion

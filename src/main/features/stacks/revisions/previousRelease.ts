@@ -1,4 +1,5 @@
 // Finds the revision that a rollback returns to by default.
+import { readDeployedProject } from '../../../core/compose/adaptToSwarm/deployedProject.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 /**
@@ -40,16 +41,27 @@ function findEarlierRelease(history: readonly StoredRevision[]): StoredRevision 
 const hasFailed = ({ revision }: StoredRevision): boolean =>
   ['failed', 'rolledBack'].includes(revision.outcome)
 
-/** A repeated deploy and the rotation of a secret are not releases. */
+/** A project's rollback keeps its storage nodes, so it could not undo a move. */
+function isMove(newer: StoredRevision, older: StoredRevision): boolean {
+  if (newer.document.plan !== null) return false
+  const [after, before] = [newer, older].map(({ document }) => readDeployedProject(document.source))
+  return [...(after?.services.keys() ?? [])].some((service) => {
+    const [pin, earlier] = [after?.pinOf(service), before?.pinOf(service)]
+    return pin !== undefined && earlier !== undefined && pin !== earlier
+  })
+}
+
+/** A repeated deploy, a project's move and the rotation of a secret are not releases. */
 function isSameRelease(newer: StoredRevision, older: StoredRevision): boolean {
   const { plan, updated } = newer.document
   if (newer.revision.filesUnavailable || plan?.items.some(({ isRebuilt }) => isRebuilt)) return false
   const isRotation = plan === null || updated === 0
+  const ignored = ['force_update', ...(isMove(newer, older) ? ['placement.constraints'] : [])]
   const describe = ({ document }: StoredRevision): string =>
     Object.entries(document.digests)
       .flatMap(([service, fields]) =>
         Object.entries(fields).flatMap(([field, digest]) => {
-          if (field === 'force_update') return []
+          if (ignored.includes(field)) return []
           return isRotation && field.startsWith('secrets.') ? service : `${service} ${field} ${digest}`
         }),
       )
