@@ -18,7 +18,7 @@ import {
   receiveHelperArchive,
   setHelperContainerState,
 } from './helperContainers.ts'
-import { listLocalTasks } from './volumeRoutes.ts'
+import { listLocalTasks, createLabeledVolumes } from './volumeRoutes.ts'
 
 export const containerRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/top', handle: top },
@@ -27,13 +27,14 @@ export const containerRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/containers/create',
-    handle: async ({ body, localNode, query }) => ({
-      status: 201,
-      json: {
-        Id: createHelperContainer(await body(helperContainerBodySchema), localNode, query.get('name')),
-        Warnings: [],
-      },
-    }),
+    handle: async ({ simulation, body, localNode, query }) => {
+      const container = await body(helperContainerBodySchema)
+      createLabeledVolumes(simulation.cluster, localNode, container.HostConfig?.Mounts)
+      return {
+        status: 201,
+        json: { Id: createHelperContainer(container, localNode, query.get('name')), Warnings: [] },
+      }
+    },
   },
   {
     method: 'POST',

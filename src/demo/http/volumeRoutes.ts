@@ -31,6 +31,7 @@ const mount = z.looseObject({
   Target: z.string().optional(),
   VolumeOptions: z
     .looseObject({
+      Labels: stringMap,
       DriverConfig: z.looseObject({ Name: z.string().optional(), Options: stringMap }).optional(),
     })
     .optional(),
@@ -100,6 +101,20 @@ async function create({
   const volume = volumeOf(name, DriverOpts ?? null, Labels ?? null, cluster.clock.stamp())
   getStoredVolumes(cluster, localNode).set(name, volume)
   return { status: 201, json: volume }
+}
+
+/** Docker creates a missing volume, with the mount's labels, for a container that mounts it. */
+export function createLabeledVolumes(
+  cluster: Cluster,
+  localNode: DemoNode | undefined,
+  mounts: unknown,
+): void {
+  for (const { Source, VolumeOptions } of z.array(mount).safeParse(mounts).data ?? []) {
+    const { Labels, DriverConfig } = VolumeOptions ?? {}
+    if (!Source || !Labels || volumesOf(cluster, localNode).some(({ Name }) => Name === Source)) continue
+    const volume = volumeOf(Source, DriverConfig?.Options ?? null, Labels, cluster.clock.stamp())
+    getStoredVolumes(cluster, localNode).set(Source, volume)
+  }
 }
 
 function find(cluster: Cluster, localNode: DemoNode | undefined, name: string): DemoVolume {
