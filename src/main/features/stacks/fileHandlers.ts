@@ -26,13 +26,14 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
     adapt: async ({ connectionId, source, stack, choices, project, edited }, { caller, signal }) => {
       const { info, nodes } = await clusters.get(connectionId).feed.synced(signal)
       await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
-      const [last] = stacks.revisions.list(info?.swarmId ?? '', stack)
+      const [last, ...earlier] = stacks.revisions.list(info?.swarmId ?? '', stack)
       const stored = last && project === undefined ? readProjectRecord(last.document.source)?.choices : {}
       const isUsersComputer = source.origin !== undefined || caller.via === 'desktop'
       const options = {
         stack,
         conversion: project,
         deployed: last?.document.source,
+        earlier: earlier.map(({ document }) => document.source),
         env: redactEnv(withVisibleVariables(source, stacks, caller).env, source.env),
         shares: stacks.shares.list(),
         isLocal: getCapabilities(clusters.connection(connectionId), [...nodes.values()], isUsersComputer)

@@ -22,6 +22,7 @@ import { keepAnonymousData } from './service/anonymousData.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
+import { moveFolderChoices } from './service/keptMount.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
 import { adaptMounts, expandMounts } from './service/mounts.ts'
 import { adaptNetworking } from './service/networking.ts'
@@ -40,6 +41,7 @@ import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptNetwork, keepNetworksAttachable } from './topLevel/networks.ts'
 import { addPortRelay } from './topLevel/portRelay.ts'
 import { chooseFiles, chooseProfiles, proposeBuildSettings, writeRecord } from './topLevel/project.ts'
+import { separateNamedVolumes } from './topLevel/separateNamedVolumes.ts'
 import { adaptFileObject } from './topLevel/secretsAndConfigs.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
 
@@ -87,6 +89,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     shares: options.shares ?? [],
     conversion,
     deployed: deployed && !conversion ? readDeployedProject(deployed) : null,
+    earlier: options.earlier ?? [],
     lookup,
     substitute,
     locate: project.locate,
@@ -150,7 +153,10 @@ function translateServices(top: RuleContext): void {
   adaptStartOrder(services, omitted)
   for (const each of services) stack.listensOn[each.service ?? ''] = listContainerPorts(each)
   const possibleSetup = services.filter(mayBeSetupService)
-  apply(expandMounts, adaptVolumesFrom, recordBinds, keepRunningProject, adaptService, keepAnonymousData)
+  apply(expandMounts, adaptVolumesFrom, recordBinds)
+  moveFolderChoices(stack)
+  separateNamedVolumes(stack)
+  apply(keepRunningProject, adaptService, keepAnonymousData)
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
   apply(labelBuiltDatabase)
   adaptEndpoints(services)

@@ -4,8 +4,15 @@ import { readProjectRecord, type ProjectRecord } from '../../../../shared/compos
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, mapIn, textIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { keyOf, mapIn, seqIn, textIn, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
+import { splitVolumeEntry, type VolumeEntry } from './service/parseMount.ts'
+
+export interface DeployedMount extends VolumeEntry {
+  readonly service: string
+  /** The project's path that the mount stands for. Conversions and version 0.3 recorded none. */
+  readonly folder: string | undefined
+}
 
 export interface DeployedProject {
   readonly record: ProjectRecord
@@ -13,6 +20,7 @@ export interface DeployedProject {
   readonly isConverted: boolean
   /** Each service's definitions. Version 0.3 kept the project's files apart, and a later one takes precedence. */
   readonly services: ReadonlyMap<string, readonly YAMLMap[]>
+  readonly mounts: readonly DeployedMount[]
   /** Returns a copy of the volume's definition. */
   volume(key: string): YAMLMap | null
   /** The project's folder that the volume was made for. */
@@ -46,6 +54,11 @@ export function readDeployedProject(source: StackSource): DeployedProject | null
     record,
     isConverted: record.origin === 'conversion' || record.adopted === true,
     services,
+    mounts: [...services].flatMap(([service, nodes]) =>
+      nodes
+        .flatMap((node) => seqIn(node, 'volumes')?.items.map(splitVolumeEntry) ?? [])
+        .map((entry) => ({ ...entry, service, folder: record.sources[service]?.[entry.target] })),
+    ),
     volume,
     folderOf: (key) => textIn(mapIn(volume(key), 'labels'), folderLabel),
     isAttachable: (key) =>

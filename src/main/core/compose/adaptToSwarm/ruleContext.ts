@@ -70,6 +70,8 @@ export interface AdaptOptions {
   readonly conversion?: RunningProject | undefined
   /** The files of the stack's last revision. */
   readonly deployed?: StackSource | undefined
+  /** The files of the revisions before that, newest first. */
+  readonly earlier?: readonly StackSource[]
 }
 
 /** The user's choices, and the proposals that have been made. */
@@ -83,7 +85,7 @@ export interface ProposalLog {
 
 /** State that all rules share. Rules add files and problems to this state. */
 export interface AdaptContext
-  extends ProposalLog, Required<Pick<AdaptOptions, 'shares' | 'isLocal' | 'keepsDatabasePorts'>> {
+  extends ProposalLog, Required<Pick<AdaptOptions, 'shares' | 'earlier' | 'isLocal' | 'keepsDatabasePorts'>> {
   readonly source: StackSource
   /** The stack's name. */
   readonly name: string

@@ -81,7 +81,7 @@ export async function readNewestFiles(
   const location = getTrackedLocation(history, request)
   const last = history[0] ?? getLastGitRevision(history, request.stack)
   const { revision, document } = last
-  const translate = createTranslator(last, stacks)
+  const translate = createTranslator(last, stacks, history.slice(1))
   const { git } = document.source
   if (git === undefined) {
     // This is the stack's first deploy from Git, so carry over only the previous revision's variables.

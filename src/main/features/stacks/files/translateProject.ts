@@ -30,6 +30,7 @@ export type Translate = (committed: GitSource) => GitSource
 export function createTranslator(
   { revision, document: { source } }: StoredRevision,
   { variables, shares }: Pick<StackTools, 'variables' | 'shares'>,
+  earlier: readonly StoredRevision[] = [],
 ): Translate | null {
   const record = readProjectRecord(source)
   if (record === null) return null
@@ -41,6 +42,7 @@ export function createTranslator(
     shares: shares.list(),
     isLocal: record.local,
     deployed: source,
+    earlier: earlier.map(({ document }) => document.source),
   }
   return (committed) => {
     const translated = translateProject({ ...committed, profiles: source.profiles }, options).source

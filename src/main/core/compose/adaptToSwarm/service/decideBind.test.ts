@@ -11,14 +11,16 @@ interface Options {
   readonly listings?: Readonly<Record<string, Partial<MountListing>>>
   readonly choices?: AdaptChoices
   readonly deployed?: StackSource
+  readonly earlier?: readonly StackSource[]
+  readonly volumes?: string
 }
 
 function translate(
   services: string[],
   files: Files = {},
-  { listings = {}, choices = {}, deployed }: Options = {},
+  { listings = {}, choices = {}, deployed, earlier = [], volumes }: Options = {},
 ) {
-  const text = `services:\n${services.map((line) => `  ${line}\n`).join('')}`
+  const text = `services:\n${services.map((line) => `  ${line}\n`).join('')}${volumes ? `volumes: ${volumes}` : ''}`
   const defaults = { tracked: [], untracked: [], skippedLinks: [], read: 'all' as const }
   const project = {
     ...sourceOf({ 'compose.yml': text, Dockerfile: 'FROM python\nWORKDIR /app\nCOPY . .', ...files }),
@@ -26,7 +28,7 @@ function translate(
       Object.entries(listings).map(([path, each]) => [path, { ...defaults, ...each }]),
     ),
   }
-  const { source, adaptations } = adaptStack(project, { stack: 'shop', choices, deployed })
+  const { source, adaptations } = adaptStack(project, { stack: 'shop', choices, deployed, earlier })
   const { file } = loadStack(source)
   const record = readProjectRecord(source) ?? expect.fail('no record')
   const mounts = (file?.services ?? []).map(({ name, volumes = [], configs = [] }) => [
@@ -280,6 +282,93 @@ describe('a later deploy', () => {
     const deployed = translate([web('./a-b:/app/one')]).source
     expect(translate([web('./a_b:/app/two', './a-b:/app/one')], {}, { deployed }).mounts).toEqual({
       web: 'a_b_2,a_b',
+    })
+  })
+
+  /** Deploys with the stored choices, as `up` does. */
+  const redeploy = (deployed: StackSource, lines: string[], options: Options = {}, files: Files = {}) =>
+    translate(lines, files, { deployed, choices: readProjectRecord(deployed)?.choices ?? {}, ...options })
+  const onPath = translate(
+    services,
+    {},
+    { choices: { 'services.web.volumes./app/notes': { way: 'bind', text: '/mnt/n' } } },
+  ).source
+  const restored = edit(
+    first,
+    ['notes:/app', 'restored:/app'],
+    [/^volumes:\n/m, 'volumes:\n  restored: { external: true }\n'],
+  )
+  const converted = edit(
+    asVersion03(onPath),
+    ['"files"', '"conversion"'],
+    [/\/mnt\/n/g, '/opt/shop/notes'],
+    [/ {2}choices:\n.*\n.*\n.*\n/, ''],
+  )
+  const storage = [
+    ['a chosen path', onPath, '/mnt/n'],
+    ['a share', toShare(first), 'nas'],
+    ['a restored volume', restored, 'restored'],
+  ] as const
+
+  it.each([...storage, ['a converted folder', converted, '/opt/shop/notes'] as const])(
+    'keeps %s if the service and then the target are renamed',
+    (_, deployed, source) => {
+      const renamed = redeploy(deployed, [other('app', './notes:/app/notes')])
+      expect(renamed.mounts).toEqual({ app: source })
+      const moved = redeploy(renamed.source, [other('app', './notes:/notes')])
+      expect(moved.mounts).toEqual({ app: source })
+      expect(redeploy(moved.source, [other('app', './notes:/notes')]).source).toEqual(moved.source)
+    },
+  )
+
+  it('moves a stored choice with its folder, and not with its target', () => {
+    const { mounts, record } = redeploy(onPath, [web('./pages:/app/notes', './notes:/notes')])
+    expect(mounts).toEqual({ web: 'pages,/mnt/n' })
+    expect(record.choices).toEqual({ 'services.web.volumes./notes': { way: 'bind', text: '/mnt/n' } })
+  })
+
+  it.each(storage)('finds %s again if a revision did not mount the folder', (_, earlier, source) => {
+    const without = redeploy(earlier, [web()]).source
+    expect(redeploy(without, [other('app', './notes:/notes')], { earlier: [earlier] }).mounts).toEqual({
+      app: source,
+    })
+  })
+
+  it('returns to the restored volume, and not to the first one, if “:ro” is removed again', () => {
+    const files = many('notes', 21)
+    const copy = redeploy(restored, [other('web', './notes:/app/notes:ro')], {}, files)
+    expect(copy.mounts).toEqual({ web: 'notes_DIGEST:ro' })
+    const earlier = [restored, first]
+    const again = (mount: string) => redeploy(copy.source, [other('web', mount)], { earlier }, files).mounts
+    expect(again('./notes:/app/notes:ro')).toEqual(copy.mounts)
+    expect(again('./notes:/app/notes')).toEqual({ web: 'restored' })
+  })
+
+  it('keeps a converted folder if a clone has only its placeholder', () => {
+    const { mounts } = redeploy(converted, [web('./notes:/app/notes:ro')], {}, { 'notes/.gitignore': '*' })
+    expect(mounts).toEqual({ web: '/opt/shop/notes:ro' })
+  })
+
+  it('keeps a new named volume apart from the folder’s volume of that name', () => {
+    const cache =
+      'cache: { image: redis, volumes: ["notes:/a", { type: volume, source: notes, target: /b }] }'
+    const volumes = '{ notes: }'
+    const expected = { web: 'notes', cache: 'notes_volume,notes_volume' }
+    const added = redeploy(first, [...services, cache], { volumes })
+    expect(added.mounts).toEqual(expected)
+    expect(redeploy(added.source, [...services, cache], { volumes }).mounts).toEqual(expected)
+    expect(redeploy(added.source, [cache], { volumes }).mounts).toEqual({ cache: expected.cache })
+    const external = redeploy(first, [...services, cache], { volumes: '{ notes: { external: true } }' })
+    expect(external.file?.volumes['notes_volume']).toMatchObject({ name: 'notes' })
+  })
+
+  it('lets a named volume take over from the folder, and leaves an earlier merge alone', () => {
+    const volumes = '{ notes: }'
+    expect(redeploy(first, [web('notes:/app/notes')], { volumes }).mounts).toEqual({ web: 'notes' })
+    const merged = edit(first, ['services:\n', `services:\n  ${other('cache', 'notes:/a')}\n`])
+    expect(redeploy(merged, [...services, other('cache', 'notes:/a')], { volumes }).mounts).toEqual({
+      web: 'notes',
+      cache: 'notes',
     })
   })
 

@@ -6,7 +6,7 @@ import { findChoice } from '../ruleContext.ts'
 import { readStages } from './builtImage.ts'
 import { canStoreInSwarm } from './fileObjects.ts'
 import { hasDatabaseFile, userFilesPattern, writableFilePattern, type RelativeBind } from './inspectBind.ts'
-import { findKeptMount, type KeptMount } from './keptMount.ts'
+import { findFormerMount, findKeptMount, type KeptMount } from './keptMount.ts'
 
 export interface BindDecision {
   /** The ID of the default option. */
@@ -36,10 +36,10 @@ export function decideBind(bind: RelativeBind): BindDecision {
 
   // A read-only mount gets the project's current files. If there are none, it keeps its volume or host folder.
   const kept = [bind, ...all]
-    .filter((each) => !each.readOnly || !hasFiles(each))
-    .map(findKeptMount)
+    .filter((each) => !each.readOnly || !hasContent(each))
+    .map((each) => findKeptMount(each))
     .find((each) => each !== undefined)
-  if (kept !== undefined) return { way: kept.way, isCopy, kept }
+  if (kept !== undefined) return { way: kept.way, isCopy: isCopy && kept.way !== 'local', kept }
 
   const chosenWay = ({ context: { path }, cleanTarget }: RelativeBind) =>
     findChoice(choices, `${path}.volumes.${cleanTarget}`)?.way
@@ -51,19 +51,21 @@ export function decideBind(bind: RelativeBind): BindDecision {
     others.some((each) => (chosenWay(each) ?? (becomesConfigs(each) ? 'configs' : '')) !== 'configs')
   if (isCode(bind) && !hasVolume) return { way: 'out', isCopy }
   const previous = mounted.get(projectPath)?.way
-  return {
-    way: previous ?? (becomesConfigs(bind) && !hasVolume ? 'configs' : chooseStorage(bind, isCopy)),
-    isCopy,
-  }
+  const way = previous ?? (becomesConfigs(bind) && !hasVolume ? 'configs' : chooseStorage(bind, isCopy))
+  const former = isCopy || way === 'configs' ? undefined : findFormerMount(bind)
+  return former ? { way: former.way, isCopy, kept: former } : { way, isCopy }
 }
 
 const hasFiles = ({ listing }: RelativeBind): boolean => listing.tracked.length + listing.untracked.length > 0
+
+export const hasContent = ({ listing, isOneFile }: RelativeBind): boolean =>
+  isOneFile || [...listing.tracked, ...listing.untracked].some((each) => !isPlaceholder(each))
 
 const canUseConfigs = ({ context, files, listing, mayBeEmpty }: RelativeBind): boolean =>
   listing.read === 'all' && canStoreInSwarm(context, files, mayBeEmpty)
 
 function becomesConfigs(bind: RelativeBind): boolean {
-  const { path, files, isOneFile, listing } = bind
+  const { path, files, isOneFile } = bind
   if (!canUseConfigs(bind)) return false
   if (bind.readOnly) return true
   // No node has a project's file, so a read-only copy is better than none.
@@ -72,8 +74,7 @@ function becomesConfigs(bind: RelativeBind): boolean {
       bind.isOnlyRead ||
       (files[0]?.encoding === 'utf8' && !writableFilePattern.test(path) && !isDatabaseFile(path))
     )
-  const hasContent = [...listing.tracked, ...listing.untracked].some((each) => !isPlaceholder(each))
-  return bind.isOnlyRead && hasContent && !userFilesPattern.test(path) && !isBesideCode(bind)
+  return bind.isOnlyRead && hasContent(bind) && !userFilesPattern.test(path) && !isBesideCode(bind)
 }
 
 /** Whether a `COPY` includes the folder. If such a folder is writable and has no code, it probably holds data. */

@@ -1,5 +1,6 @@
 // Finds the volume or host folder that holds a mounted folder's data since the last deploy, and mounts it again.
 import { isMap, YAMLMap } from 'yaml'
+import { readProjectRecord, type ProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
 import { stableStringify } from '../../../../../shared/util/json.ts'
 import {
   dropKey,
@@ -7,16 +8,13 @@ import {
   hasKey,
   mapIn,
   plainScalar,
-  seqIn,
   setKey,
-  textIn,
   textOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import type { DeployedProject } from '../deployedProject.ts'
-import { findChoice } from '../ruleContext.ts'
+import { readDeployedProject, type DeployedMount, type DeployedProject } from '../deployedProject.ts'
+import { findChoice, type AdaptContext } from '../ruleContext.ts'
 import type { RelativeBind } from './inspectBind.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
-import { targetOf } from './parseMount.ts'
 
 export interface KeptMount {
   /** The option that stands for this mount, and its text. */
@@ -27,25 +25,59 @@ export interface KeptMount {
   readonly source: string
   /** The entry under `volumes` in the last revision. */
   readonly item: unknown
+  readonly definition: YAMLMap | null
 }
 
-export function findKeptMount(bind: RelativeBind): KeptMount | undefined {
-  const { context, cleanTarget } = bind
-  const { deployed, choices } = context.stack
-  const item = deployed?.services
-    .get(context.service ?? '')
-    ?.flatMap((node) => seqIn(node, 'volumes')?.items ?? [])
-    .findLast((each) => targetOf(each) === cleanTarget)
-  const [written = '', target, options = ''] = splitMount(textOf(item) ?? '')
-  const source = isMap(item) ? textIn(item, 'source') : target === undefined ? null : written
-  if (!deployed || source === null || !hasSameSource(bind, source, deployed)) return undefined
-  const isPath = source.startsWith('/')
-  const wasReadOnly = isMap(item) ? textIn(item, 'read_only') === 'true' : options.split(',').includes('ro')
-  // A read-only volume that was filled from a folder holds no data to keep.
-  if (wasReadOnly && deployed.folderOf(source) !== null) return undefined
+type Place = Pick<DeployedMount, 'service' | 'target'>
 
-  const id = `${context.path}.volumes.${cleanTarget}`
-  const [choice, stored] = [choices, deployed.record.choices].map((each) => findChoice(each, id))
+const placeOf = ({ context, cleanTarget }: RelativeBind): Place => ({
+  service: context.service ?? '',
+  target: cleanTarget,
+})
+const toChoiceId = ({ service, target }: Place): string => `services.${service}.volumes.${target}`
+const isAt = (bind: RelativeBind, place: Place): boolean => toChoiceId(placeOf(bind)) === toChoiceId(place)
+
+/** The folder identifies the data, so a mount whose service or target was renamed counts too. */
+function findDeployedMount(bind: RelativeBind, deployed: DeployedProject): DeployedMount | undefined {
+  const own = deployed.mounts.findLast((each) => isAt(bind, each))
+  if (own?.source && hasSameSource(bind, own, deployed)) return own
+  const binds = [...bind.context.stack.binds.values()].flat()
+  const renamed = deployed.mounts.filter(
+    (mount) =>
+      isFromFolder(bind, mount, deployed) &&
+      holdsData(mount, deployed) &&
+      !binds.some((each) => isAt(each, mount) && hasSameSource(each, mount, deployed)),
+  )
+  return renamed.find(({ target }) => target === bind.cleanTarget) ?? renamed[0]
+}
+
+/** A read-only volume that was filled from a folder holds no data to keep. */
+const holdsData = ({ readOnly, source }: DeployedMount, deployed: DeployedProject): boolean =>
+  !readOnly || deployed.folderOf(source) === null
+
+/** A choice's ID has the service and the target, so the choice of a renamed mount needs a new ID. */
+export function moveFolderChoices({ binds, deployed, choices }: AdaptContext): void {
+  const moves = [...binds.values()].flat().flatMap((bind) => {
+    const mount = deployed && findDeployedMount(bind, deployed)
+    if (!mount || isAt(bind, mount)) return []
+    const from = toChoiceId(mount)
+    return { from, to: toChoiceId(placeOf(bind)), stored: deployed.record.choices[from] }
+  })
+  for (const { from, stored } of moves)
+    if (stableStringify(choices[from]) === stableStringify(stored)) delete choices[from]
+  for (const { to, stored } of moves) if (stored) choices[to] ??= stored
+}
+
+export function findKeptMount(
+  bind: RelativeBind,
+  deployed = bind.context.stack.deployed,
+): KeptMount | undefined {
+  const mount = deployed && findDeployedMount(bind, deployed)
+  if (!mount || !holdsData(mount, deployed)) return undefined
+  const { source, item } = mount
+  const isPath = source.startsWith('/')
+  const choice = findChoice(bind.context.stack.choices, toChoiceId(placeOf(bind)))
+  const stored = findChoice(deployed.record.choices, toChoiceId(mount))
   if (choice?.way === 'out' || choice?.way === 'configs') return undefined
   const option =
     choice?.way !== undefined && stableStringify(choice) === stableStringify(stored)
@@ -56,33 +88,58 @@ export function findKeptMount(bind: RelativeBind): KeptMount | undefined {
     label: isPath ? `the path ${source} on the node` : `the volume ${source}`,
     source,
     item,
+    definition: deployed.volume(source),
   }
 }
 
-function hasSameSource(bind: RelativeBind, source: string, deployed: DeployedProject): boolean {
-  const { context, cleanTarget, projectPath } = bind
-  const { origin, translator, sources } = deployed.record
+/** Finds the storage of a folder that the last revision did not mount, or mounted only as a read-only copy. */
+export function findFormerMount({ context, projectPath }: RelativeBind): KeptMount | undefined {
+  const { deployed, earlier, binds } = context.stack
+  const hasFolder = (record: ProjectRecord | null) =>
+    Object.values(record?.sources ?? {}).some((each) => Object.values(each).includes(projectPath))
+  if (!deployed?.record.translator || hasFolder(deployed.record)) return undefined
+  const source = earlier.find((each) => hasFolder(readProjectRecord(each)))
+  const former = source && readDeployedProject(source)
+  const kept = former && binds.get(projectPath)?.flatMap((each) => findKeptMount(each, former) ?? [])[0]
+  // Another folder or a named volume may have taken over the storage.
+  return !kept || deployed.mounts.some((each) => each.source === kept.source) ? undefined : kept
+}
+
+/** Conversions and version 0.3 did not record a mount's folder, so compare the host path or the volume's label. */
+function isFromFolder(
+  { projectPath }: RelativeBind,
+  mount: DeployedMount,
+  deployed: DeployedProject,
+): boolean {
+  const { origin, translator } = deployed.record
+  if (origin !== 'conversion' && translator > 0) return mount.folder === projectPath
+  return mount.source.startsWith('/')
+    ? mount.source.endsWith(`/${projectPath.replace(/^[./~]+/, '')}`)
+    : deployed.folderOf(mount.source) === projectPath
+}
+
+/** Needs less evidence than `isFromFolder`, because the mount has the same service and target. */
+function hasSameSource(bind: RelativeBind, mount: DeployedMount, deployed: DeployedProject): boolean {
+  const { source } = mount
+  const { origin, translator } = deployed.record
   if (origin === 'conversion') return source.startsWith('/')
+  if (isFromFolder(bind, mount, deployed)) return true
+  const folder = translator > 0 ? mount.folder : deployed.folderOf(source)
+  // In version 0.3, a volume that was restored or moved to a share lacks the label, but has a name or driver options.
+  if (folder === null)
+    return ['name', 'external', 'driver_opts'].some((key) => hasKey(deployed.volume(source), key))
   // Earlier versions left an included file's folder out of a path with a variable.
-  const isSame = (path = '') => path === projectPath || (translator < 2 && projectPath.endsWith(`/${path}`))
-  if (translator > 0) return isSame(sources[context.service ?? '']?.[cleanTarget])
-  // Version 0.3 did not record which folder a mount came from, so compare the host path or the volume's label.
-  // A volume that was restored or moved to a share lacks that label, but has a name or driver options.
-  if (source.startsWith('/')) return source.endsWith(`/${projectPath.replace(/^[./~]+/, '')}`)
-  const folder = deployed.folderOf(source)
-  return folder === null
-    ? ['name', 'external', 'driver_opts'].some((key) => hasKey(deployed.volume(source), key))
-    : isSame(folder)
+  return translator < 2 && bind.projectPath.endsWith(`/${folder}`)
 }
 
 /** Returns the entry for `volumes`. The kept mount may be that of another service. */
 export function reuseMount(
   { context, target, readOnly }: RelativeBind,
-  { source, item }: KeptMount,
+  { source, item, definition }: KeptMount,
 ): unknown {
-  const { root, deployed } = context.stack
+  const { root } = context.stack
   if (!source.startsWith('/') && !hasKey(mapIn(root, 'volumes'), source))
-    setKey(ensureMap(root, 'volumes'), source, deployed?.volume(source) ?? new YAMLMap())
+    setKey(ensureMap(root, 'volumes'), source, definition ?? new YAMLMap())
   const copy = isMap(item) ? item.clone() : null
   if (isMap(copy)) {
     setKey(copy, 'target', plainScalar(target))

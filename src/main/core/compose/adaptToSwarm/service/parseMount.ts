@@ -44,3 +44,22 @@ export function targetOf(item: unknown): string {
   const path = isMap(item) ? (textIn(item, 'target') ?? '') : (target ?? source)
   return path.replace(/(.)\/+$/, '$1')
 }
+
+export interface VolumeEntry {
+  readonly item: unknown
+  /** A volume's key or a path, as written. Empty for an anonymous volume. */
+  readonly source: string
+  readonly target: string
+  readonly readOnly: boolean
+}
+
+/** Reads an entry of any type under a service's `volumes`. */
+export function splitVolumeEntry(item: unknown): VolumeEntry {
+  const [written = '', target, options = ''] = splitMount(textOf(item) ?? '')
+  return {
+    item,
+    source: isMap(item) ? (textIn(item, 'source') ?? '') : target === undefined ? '' : written,
+    target: targetOf(item),
+    readOnly: isMap(item) ? textIn(item, 'read_only') === 'true' : options.split(',').includes('ro'),
+  }
+}
