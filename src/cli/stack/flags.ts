@@ -63,7 +63,7 @@ const upFlags: readonly Flag[] = [
   { name: 'rebuild', help: 'build all images again, with fresh base images' },
   { name: 'pull', value: 'WHEN', help: 'always also updates databases and brokers; missing or never' },
   { name: 'progress', value: 'MODE', help: 'auto (default), plain for all output, or quiet' },
-  { name: 'adopt', help: 'take over a stack that was not deployed from a folder' },
+  { name: 'adopt', help: 'take over a stack that this project did not deploy' },
   ...planFlags,
 ]
 const deployFlags: readonly Flag[] = [

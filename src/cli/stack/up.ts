@@ -1,6 +1,6 @@
 // Resolves the Compose project in the current folder, translates it, and plans it. One operation builds and deploys it.
 import { parseBuiltImage } from '../../shared/apps/localImages.ts'
-import { formatCode } from '../../shared/compose/builtImages.ts'
+import { formatCode, isOtherRepository } from '../../shared/compose/builtImages.ts'
 import { readProjectRecord, type ProjectRecord } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { StackPlan } from '../../shared/model/swarm/stack.ts'
@@ -29,7 +29,7 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
     const stored = newest?.filesUnavailable ? undefined : newest && { ...target, revision: newest.id }
     const last = stored && (await client.stacks.revision(stored, { signal: startDeadline() })).source
     const previous = last && readProjectRecord(last)
-    const isNew = await checkOrigin(session, previous)
+    const isNew = await checkOrigin(session, previous, isOtherRepository(project.source, last))
     const completed = last ? await withForgottenFlags(session, project, last) : project
     const source = await translate(session, completed, isNew, report)
     const plan = async (isBuilt = false): Promise<StackPlan> => {
@@ -50,6 +50,7 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
 async function checkOrigin(
   { client, connectionId, options, startDeadline }: Session,
   previous: ProjectRecord | null | undefined,
+  isUnrelated: boolean,
 ): Promise<boolean> {
   const { stack } = options
   const call = { signal: startDeadline() }
@@ -74,8 +75,11 @@ async function checkOrigin(
           ({ image }) => parseBuiltImage(image) !== null,
         )
       : previous?.origin === 'folder'
-  if (isOwn) return false
-  throw new AppError('engine.conflict', `The stack ${stack} was not deployed from a project’s folder.`, {
+  if (isOwn && !isUnrelated) return false
+  const cause = isOwn
+    ? 'was deployed from another Git repository'
+    : 'was not deployed from a project’s folder'
+  throw new AppError('engine.conflict', `The stack ${stack} ${cause}.`, {
     hint: 'To replace its files with this project, pass --adopt, and check the plan with --dry-run first. Otherwise, pass another name with -p.',
   })
 }

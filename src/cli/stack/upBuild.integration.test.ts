@@ -252,3 +252,18 @@ test('sends the files that BuildKit would read', async () => {
     '.swarmdeck.Dockerfile',
   ])
 })
+
+test('says if a volume hides the files of a new build', async () => {
+  const { run, write } = await start({
+    'compose.yaml': `volumes: { assets: , media: }
+services: { web: { build: ., restart: always, volumes: ["assets:/app/assets", "media:/app/media"] } }`,
+    Dockerfile: 'FROM scratch\nWORKDIR /app\nCOPY . .',
+    'assets/a.css': 'old',
+    'media/.gitkeep': '',
+  })
+  await run(0, 'up')
+  write({ 'assets/a.css': 'new' })
+  const plan = await run(0, 'up --dry-run')
+  expect(plan.match(/\w+(?= keeps its old files)/g)).toEqual(['shop_assets'])
+  expect(await run(0, 'up')).toMatch(/Built[^]*shop_assets keeps its old files/)
+})

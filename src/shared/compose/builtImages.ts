@@ -1,7 +1,7 @@
 // Describes a stack's code and built images by their commit, without the internal names, constraints and labels.
 import { isBuildConstraint, isBuiltImage } from '../apps/localImages.ts'
 import { DOMAINS_LABEL } from './projectDomains.ts'
-import type { PlanField, PlanItem, StackPlan, StackRevision } from '../model/swarm/stack.ts'
+import type { PlanField, PlanItem, StackPlan, StackRevision, StackSource } from '../model/swarm/stack.ts'
 
 export type Code = Pick<StackRevision, 'commit' | 'subject' | 'isDirty'>
 
@@ -13,6 +13,10 @@ export function formatCode({ commit, subject = '', isDirty }: Code = {}): string
   const text = `${commit?.slice(0, 7)} ${subject.replaceAll(/\p{Cc}/gu, ' ')}`.trimEnd()
   return commit === undefined ? '' : `${text}${isDirty ? ' (with uncommitted changes)' : ''}`
 }
+
+/** False if the first commit of either repository is unknown. */
+export const isOtherRepository = ({ code }: StackSource, last: StackSource | undefined): boolean =>
+  Boolean(code?.firstCommit && last?.code?.firstCommit && code.firstCommit !== last.code.firstCommit)
 
 export const describeBuild = ({ commit, isDirty }: Code = {}): string =>
   commit === undefined ? 'built from source' : `built from ${formatCode({ commit, isDirty })}`

@@ -7,7 +7,13 @@ export const preventsStart = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
 
 /** A successful deploy repeats these findings in its result, because it did not bring all of its revision's files. */
 export const keepsOldFiles = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
-  ['plan.volumeStale', 'plan.filesKept', 'compose.codeHidden', 'plan.jobOutputStays'].includes(code)
+  [
+    'plan.volumeStale',
+    'plan.filesKept',
+    'plan.volumeHidesBuild',
+    'compose.codeHidden',
+    'plan.jobOutputStays',
+  ].includes(code)
 
 export function getFindingTone(finding: Pick<PlanFinding, 'code' | 'severity'>): 'bad' | 'warn' | 'idle' {
   if (finding.severity === 'error' || preventsStart(finding)) return 'bad'

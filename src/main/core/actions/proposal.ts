@@ -36,6 +36,15 @@ export interface ProposedService {
         readonly cause: 'unreachable' | 'noFiles'
       }>
     | undefined
+  /** Set in the deploy of a Compose project. See `ProjectRecord` for the maps, whose keys are targets. */
+  readonly project?:
+    | {
+        readonly sources: Readonly<Record<string, string>>
+        readonly emptied: Readonly<Record<string, string>>
+        /** The stack's services that are no longer in its files. */
+        readonly orphans: ReadonlyArray<{ readonly name: string; readonly spec: ServiceSpec }>
+      }
+    | undefined
   /** Volumes and host folders that the action replaces on purpose. */
   readonly replacedVolumes?: readonly string[]
   /**

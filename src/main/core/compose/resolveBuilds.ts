@@ -3,6 +3,8 @@ import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { PROJECT_KEY } from '../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'
+import { cleanPath } from './load/paths.ts'
+import { splitMount } from './resolve/shortSyntax.ts'
 import { optionalField, textOf } from './load/valueReader.ts'
 import { at, entriesOf, itemsOf, placeOf } from './load/yamlTree.ts'
 
@@ -16,6 +18,8 @@ export interface ResolvedBuild {
   readonly pull?: boolean
   readonly noCache?: boolean
   readonly args: Record<string, string>
+  /** The targets of the project's mounts, apart from its folders. They do not affect the image. */
+  readonly volumes?: readonly string[]
   /** The values of the secret variables that the arguments contain. */
   readonly hidden?: readonly string[]
   /** A secret has a `file`, or the `value` of its variable if that is set. */
@@ -27,6 +31,11 @@ export const resolveBuilds = (source: StackSource): Map<string, ResolvedBuild> =
   readBuilds(loadFiles(source))
 
 export function readBuilds({ trees, variables }: LoadedFiles): Map<string, ResolvedBuild> {
+  const volumes = entriesOf(at(trees[0], 'services')).flatMap(({ key, value }) =>
+    itemsOf(at(value, 'volumes'))
+      .map((item) => cleanPath(textOf(at(item, 'target')) ?? splitMount(textOf(item) ?? '')[1] ?? ''))
+      .filter((target) => target.startsWith('/') && !at(trees[0], PROJECT_KEY, 'sources', key, target)),
+  )
   const builds = entriesOf(at(trees[0], PROJECT_KEY, 'builds')).map(({ key, value: build }) => {
     const read = (name: string) => textOf(at(build, name)) || undefined
     const isOn = (name: string) => /^(true|yes|y|on)$/i.test(read(name) ?? '')
@@ -56,6 +65,7 @@ export function readBuilds({ trees, variables }: LoadedFiles): Map<string, Resol
       ...(isOn('pull') && { pull: true }),
       ...(isOn('noCache') && { noCache: true }),
       args: Object.fromEntries(args),
+      ...(volumes.length > 0 && { volumes: [...new Set(volumes)] }),
       ...(hidden.length > 0 && { hidden }),
       ...(secrets.length > 0 && { secrets }),
     }

@@ -28,6 +28,9 @@ import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
 import { checkWindowsPaths } from './checkWindowsPaths.ts'
 import { checkDomainOwners, checkPrivateNetwork, checkProxyNetwork } from './checkDomains.ts'
 import { checkExistingData } from './checkExistingData.ts'
+import { checkHiddenFiles } from './checkHiddenFiles.ts'
+import { checkEmptiedMounts, checkRenamedData } from './checkProjectMounts.ts'
+import { checkSplitFolders } from './checkSplitFolders.ts'
 import { checkHostPaths } from './checkHostPaths.ts'
 import { checkPortHolders } from './checkPortHolders.ts'
 
@@ -43,6 +46,10 @@ export const CHECKS: readonly Check[] = [
   checkUnfilledVolumes,
   checkDataLocation,
   checkUnmountedData,
+  checkRenamedData,
+  checkEmptiedMounts,
+  checkHiddenFiles,
+  checkSplitFolders,
   checkExistingData,
   checkRolledBackPin,
   checkShareLocation,

@@ -49,7 +49,7 @@ export const changesMounts = ({ before, after }: SpecChange): boolean =>
 export const mountAt = (mounts: Mounts, target: string) =>
   mounts.find(({ Target }) => cleanPath(Target) === cleanPath(target))
 /** The network share or host path that a mount points to, whatever the name of its volume. */
-const addressOf = (mount: Mounts[number]): string | null =>
+export const addressOf = (mount: Mounts[number]): string | null =>
   toLocalData(mount).path ?? shareAddress(mount.VolumeOptions?.DriverConfig?.Options ?? {})
 
 const classifyIn = (spec: ServiceSpec, mount: Mounts[number]) =>

@@ -73,6 +73,8 @@ export const stackCode = z.object({
   subject: z.string().max(200),
   /** True if the checkout had uncommitted changes. */
   isDirty: z.boolean().optional(),
+  /** The first commit of a folder's repository. A shallow clone does not know it. */
+  firstCommit: z.hex().max(64).optional(),
 })
 
 /** What a bind mount's source contains. The lists have the shallowest files, with paths as in `stackFile`. */

@@ -22,6 +22,7 @@ import { keepAnonymousData } from './service/anonymousData.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
+import { recordEmptiedMounts } from './service/emptiedMounts.ts'
 import { moveFolderChoices } from './service/keptMount.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
 import { adaptMounts, expandMounts } from './service/mounts.ts'
@@ -104,7 +105,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     binds: new Map(),
     targets: new Map(),
     listensOn: {},
-    mountRecord: { leftOut: {}, sources: {}, folders: {}, undecidedFolders: [] },
+    mountRecord: { leftOut: {}, sources: {}, folders: {}, undecidedFolders: [], emptied: {} },
     unread: new Map(),
     mounted: new Map(),
   }
@@ -156,6 +157,7 @@ function translateServices(top: RuleContext): void {
   apply(expandMounts, adaptVolumesFrom, recordBinds)
   moveFolderChoices(stack)
   separateNamedVolumes(stack)
+  recordEmptiedMounts(stack)
   apply(keepRunningProject, adaptService, keepAnonymousData)
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
   apply(labelBuiltDatabase)

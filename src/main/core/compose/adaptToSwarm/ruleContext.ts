@@ -116,7 +116,10 @@ export interface AdaptContext
   readonly targets: Map<string, readonly string[]>
   readonly listensOn: ProjectRecord['listensOn']
   /** The fields of the project's record that describe its mounts. */
-  readonly mountRecord: Pick<ProjectRecord, 'leftOut' | 'sources' | 'folders' | 'undecidedFolders'>
+  readonly mountRecord: Pick<
+    ProjectRecord,
+    'leftOut' | 'sources' | 'folders' | 'undecidedFolders' | 'emptied'
+  >
   /** The folders whose files are needed but were not read. */
   readonly unread: Map<string, 'all' | 'tracked'>
   /** The project's last revision. */

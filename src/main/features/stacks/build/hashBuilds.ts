@@ -1,8 +1,10 @@
 // Hashes the inputs of builds. Each context is read once, however many images are built from it.
 import { createHash, type Hash } from 'node:crypto'
 import { posix } from 'node:path'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { isCopiedBy, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
+import { isPlaceholder } from '../../../core/compose/mountedFiles.ts'
 import type { ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import { isInGitFolder, readChecked, readDockerfile } from '../../images/index.ts'
 import { isCrlfScript } from '../files/crlfScripts.ts'
@@ -12,7 +14,7 @@ export interface BuildDigest {
   readonly hash: string
   /** Found while hashing, so that the context is read only once. */
   readonly crlfScripts: readonly string[]
-  /** By destination of `COPY`, a hash of the copied files. Null if they do not all come from the context. */
+  /** By destination of `COPY`, and by volume below one, a hash of the copied files. Null if they do not all come from the context. */
   readonly copies: ReadonlyMap<string, string | null>
 }
 
@@ -47,24 +49,48 @@ export async function hashBuilds(
     }
   }
   const finish = (each: Hash): string => each.digest('hex').slice(0, 12)
+  const hasFiles = (sources: readonly string[]) =>
+    context.entries.some(
+      ({ path, content }) =>
+        content.kind === 'file' && !isPlaceholder(path) && sources.some((each) => isCopiedBy(each, path)),
+    )
   return all.map(({ hash, copies }) => ({
     hash: finish(hash),
     crlfScripts,
-    copies: new Map(copies.map((each) => [each.destination, each.isKnown ? finish(each.hash) : null])),
+    copies: new Map(
+      copies
+        .filter(({ isExact, sources }) => isExact || hasFiles(sources))
+        .map((each) => [each.destination, each.isKnown ? finish(each.hash) : null]),
+    ),
   }))
 }
 
-function startHashes({ target, args }: ResolvedBuild, dockerfile: string, text: string) {
-  const byDestination = Map.groupBy(
-    readDockerfileStages(text, target, args)?.copies ?? [],
-    (each) => each.destination,
+function startHashes({ target, args, volumes = [] }: ResolvedBuild, dockerfile: string, text: string) {
+  const written = readDockerfileStages(text, target, args)?.copies ?? []
+  const isDestination = (path: string) => written.some(({ destination }) => destination === path)
+  const inVolumes = volumes.flatMap((volume) =>
+    written.flatMap(({ destination, sources }) =>
+      destination !== null && !isDestination(volume) && isWithin(volume, destination) && sources.length > 0
+        ? {
+            destination: volume,
+            sources: sources.map((each) => posix.join(each, posix.relative(destination, volume))),
+          }
+        : [],
+    ),
   )
+  const byDestination = Map.groupBy([...written, ...inVolumes], (each) => each.destination)
   const copies = [...byDestination].flatMap(([destination, all]) => {
     const isKnown = all.every(({ sources }) => sources.length > 0 && !sources.join().includes('$'))
     const sources = isKnown ? all.flatMap((each) => each.sources) : []
     return destination === null
       ? []
-      : { destination, sources, isKnown, hash: createHash('sha256').update(destination) }
+      : {
+          destination,
+          sources,
+          isKnown,
+          isExact: isDestination(destination),
+          hash: createHash('sha256').update(destination),
+        }
   })
   return { hash: createHash('sha256').update(stableStringify([dockerfile, target ?? '', args])), copies }
 }

@@ -21,6 +21,7 @@ test('warns if the copied files changed, or may have changed', () => {
     },
   ])
   expect(warn({ ...assets, Target: '/app/dist' })).toHaveLength(1)
+  expect(warn({ ...assets, Target: '/app' }), 'above the destinations').toHaveLength(2)
   const VolumeOptions = { Labels: { 'swarmdeck.folder': 'dist' } }
   expect(warn({ ...assets, Target: '/app/dist', VolumeOptions }), 'from another stage').toHaveLength(1)
 })

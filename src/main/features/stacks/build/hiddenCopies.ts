@@ -2,6 +2,7 @@
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
 import type { BuildDigest } from './hashBuilds.ts'
 import type { NamedSpec } from './locateImages.ts'
@@ -11,11 +12,12 @@ export const COPIES_LABEL = 'swarmdeck.copies'
 
 /** For a volume that replaces a folder, `planVolumeFiles` compares the files that come from the project. */
 export const listHiddenCopies = (spec: ServiceSpec, { copies }: Pick<BuildDigest, 'copies'>) =>
-  listMounts(spec).flatMap(({ Type, Source: volume, Target, VolumeOptions }) => {
-    const target = Target?.replace(/\/+$/, '') ?? ''
-    const hash = copies.get(target)
+  [...copies].flatMap(([target, hash]) => {
+    const [{ Type, Source: volume, VolumeOptions } = {}] = listMounts(spec)
+      .filter(({ Target }) => isWithin(target, cleanPath(Target ?? '')))
+      .toSorted((a, b) => (b.Target?.length ?? 0) - (a.Target?.length ?? 0))
     const isCompared = hash !== null && VolumeOptions?.Labels?.[folderLabel] !== undefined
-    return Type === 'volume' && !isCompared && volume && hash !== undefined ? { volume, target, hash } : []
+    return Type === 'volume' && !isCompared && volume ? { volume, target, hash } : []
   })
 
 /** @param current the service's deployed spec, and the `COPIES_LABEL` of its image */

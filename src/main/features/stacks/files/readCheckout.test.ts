@@ -13,7 +13,7 @@ test.each(['clean', 'process'])('does not run a folder’s own %s filter', async
   repository.git('config', 'filter.a=b.required', 'true')
   const read = () => readCheckout(repository.url, new AbortController().signal)
   utimesSync(page, 1, 1)
-  expect(await read()).toEqual({ commit, subject: 'Start' })
+  expect(await read()).toEqual({ commit, firstCommit: commit, subject: 'Start' })
   writeFileSync(page, 'two')
   expect(await read()).toMatchObject({ commit, isDirty: true })
   expect(existsSync(marker)).toBe(false)

@@ -17,13 +17,19 @@ export async function readCheckout(folder: string, signal: AbortSignal): Promise
   const deps = { env: process.env }
   const git = createGitRunner(folder, deps, signal)
   try {
-    const [head, changes] = await Promise.all([
+    const [head, changes, first, isShallow] = await Promise.all([
       getHeadCommit(folder, deps, signal),
       // The line endings of a checkout on Windows are not changes.
       disableOwnFilters(git).then((env) => git(['-c', 'core.autocrlf=input', ...STATUS], { env })),
+      git(['rev-list', '--first-parent', '--max-parents=0', 'HEAD', '--']),
+      git(['rev-parse', '--is-shallow-repository']),
       git(['rev-parse', 'HEAD:./']),
     ])
-    return stackCode.parse({ ...toCode(head), ...(changes !== '' && { isDirty: true }) })
+    return stackCode.parse({
+      ...toCode(head),
+      ...(changes !== '' && { isDirty: true }),
+      ...(isShallow.trim() === 'false' && { firstCommit: first.trim() }),
+    })
   } catch {
     signal.throwIfAborted()
     return undefined

@@ -1,4 +1,5 @@
 // The second phase of a plan: compares the requests with the observed swarm, and decides what the deploy changes.
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { findUnusedRelay } from '../../../../shared/network/portRelay.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -74,6 +75,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     { ...deps, withHelper: bindHelper(deps) },
     options,
   )
+  const record = readProjectRecord(options.source)
   const items = [
     ...[networks, secrets, configs, volumeFiles].flatMap((each) => each.items),
     ...volumeFiles.services.map(({ item }) => item),
@@ -88,6 +90,13 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     services: volumeFiles.services.map((each) => ({
       ...each,
       unfilledVolumes: volumeFiles.unfilled.get(each.name),
+      ...(record && {
+        project: {
+          sources: record.sources[each.key] ?? {},
+          emptied: record.emptied[each.key] ?? {},
+          orphans,
+        },
+      }),
     })),
     localBuilds,
     removed,

@@ -1,4 +1,5 @@
 // Compares the files of a deploy with the stack's earlier revisions.
+import { isOtherRepository } from '../../../../shared/compose/builtImages.ts'
 import { ENV_FILES_CHOICE, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -17,7 +18,7 @@ export function findHistoryProblems(
   { request: { rollbackTarget }, newest, history, stacks }: Planning,
 ): PlanFinding[] {
   return [
-    ...findHistoryGaps(newest, source),
+    ...findHistoryGaps(newest, source, history[0]?.document.source),
     ...(rollbackTarget === undefined
       ? [
           ...findOutdatedFiles(source, history, stacks),
@@ -27,7 +28,11 @@ export function findHistoryProblems(
   ]
 }
 
-function findHistoryGaps(newest: StackRevision | undefined, source: StackSource): PlanFinding[] {
+function findHistoryGaps(
+  newest: StackRevision | undefined,
+  source: StackSource,
+  last: StackSource | undefined,
+): PlanFinding[] {
   const warning = { severity: 'warning', item: null, place: null } as const
   const findings: PlanFinding[] = []
   if (newest?.filesUnavailable)
@@ -43,6 +48,13 @@ function findHistoryGaps(newest: StackRevision | undefined, source: StackSource)
       code: 'plan.gitUnlinked',
       message: `This deploy ends the link from ${newest.stack} to its Git repository, so new commits will not be deployed.`,
       hint: `To keep the link, commit the change instead. To restore it later, roll back to revision ${newest.number}.`,
+    })
+  if (isOtherRepository(source, last))
+    findings.push({
+      ...warning,
+      code: 'plan.otherRepository',
+      message: 'These files come from another Git repository than the last deploy, but would get its data.',
+      hint: 'If they are another project, deploy them under another name.',
     })
   return findings
 }

@@ -184,7 +184,7 @@ export function proposeDeploy(
   return {
     removedIds: removed.map(({ id }) => id),
     services: desired.map(
-      ({ name, spec, live, lookup = null, reusesImage = false, canKeepImage = false, unfilledVolumes }) => ({
+      ({ name, spec, live, lookup = null, reusesImage = false, canKeepImage = false, ...each }) => ({
         id: live?.id ?? null,
         name,
         before: live?.spec ?? null,
@@ -193,7 +193,8 @@ export function proposeDeploy(
         lookup,
         reusesImage,
         canKeepImage,
-        unfilledVolumes,
+        unfilledVolumes: each.unfilledVolumes,
+        project: each.project,
       }),
     ),
   }

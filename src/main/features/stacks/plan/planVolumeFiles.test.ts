@@ -353,3 +353,21 @@ test('the preflight refuses a volume that cannot be filled', async () => {
   const { problems } = await checkProposal(proposal)
   expect(problems.find(({ code }) => code === 'plan.volumeEmpty')?.harm).toMatchObject({ kind: 'outage' })
 })
+
+test.each([
+  ['25.0.5', ['plan.subfolderUnsupported']],
+  ['26.1.5', []],
+])('a subfolder needs a subpath, also on a share, on Docker %s: %j', (engineVersion, expected) => {
+  const Mounts = [
+    { Type: 'volume', Source: 'shop_nas', Target: '/up', VolumeOptions: { Subpath: 'uploads' } },
+  ]
+  const text = 'x-swarmdeck: { origin: folder, sources: { web: { /up: site/uploads } } }'
+  const { findings } = planVolumeFiles(
+    [],
+    [{ ...web, spec: { TaskTemplate: { ContainerSpec: { Mounts } } } }],
+    { files: [{ ...file('compose.yaml'), text }], compose: ['compose.yaml'] },
+    nodes.map((node) => ({ ...node, engineVersion })),
+    seen,
+  )
+  expect(findings.map(({ code }) => code)).toEqual(expected)
+})

@@ -113,7 +113,9 @@ export function planVolumeFiles(
   nodeVolumes: VolumesByNode,
 ): VolumeFilesPlan {
   const planned = items.map((item) => {
-    const mounts = services.flatMap((service) => findFolderMount(service, item.name) ?? [])
+    const mounts = services
+      .flatMap((service) => findFolderMount(service, item.name) ?? [])
+      .toSorted(subpathsLast)
     const [first] = mounts
     const project = first && source.folders.get(first.folder)
     if (first === undefined || project === undefined) return { item, findings: [], fills: [], unfilled: [] }
@@ -148,7 +150,7 @@ export function planVolumeFiles(
       access: record === null ? 'image' : chooseAccess(writers),
       base: isCopy && !isSmall(fill.files.manifest) ? findEarlierCopy(volume, node) : undefined,
       isCopy,
-      mountPoints: isCopy ? mounts.flatMap(({ mountPoints }) => mountPoints) : [],
+      mountPoints: mounts.flatMap(({ mountPoints, subpaths }) => (isCopy ? mountPoints : subpaths)),
       volume: { ...options.volume, labels },
       files: fill.files,
       node,
@@ -164,7 +166,7 @@ export function planVolumeFiles(
         cause: size > 0 ? ('unreachable' as const) : ('noFiles' as const),
       }
     })
-    const problem = checkSubpath(mounts, eligible.flat()) ?? checkMigrations(unfilled) ?? fill.problem
+    const problem = checkMigrations(unfilled) ?? fill.problem
     const findings = problem ? [{ ...problem, item: item.name, kind: 'volume' as const, place: null }] : []
     const count = size === 1 ? '1 file' : `${size} files`
     const note = `${item.note}. ${count} will be copied from ${folder}`
@@ -177,7 +179,10 @@ export function planVolumeFiles(
   })
   return {
     items: planned.map(({ item }) => item),
-    findings: planned.flatMap(({ findings }) => findings),
+    findings: [
+      ...services.flatMap((each) => checkSubpaths(each, source, nodes)),
+      ...planned.flatMap(({ findings }) => findings),
+    ],
     fills: planned.flatMap(({ fills }) => fills),
     unfilled: Map.groupBy(
       planned.flatMap(({ unfilled }) => unfilled),
@@ -369,18 +374,29 @@ function checkUnread(volume: FolderVolume): Problem | undefined {
   }
 }
 
-/** An older Engine ignores the subpath, and would mount a folder in place of the file. */
-function checkSubpath(mounts: readonly FolderMount[], nodes: readonly SwarmNode[]): Problem | undefined {
-  const file = mounts.find(({ isFile }) => isFile)
-  const tooOld = nodes.find(({ engineVersion }) => Number.parseInt(engineVersion, 10) < MIN_SUBPATH_ENGINE)
-  if (file === undefined || tooOld === undefined) return undefined
-  return {
-    severity: 'error',
-    code: 'plan.fileTooLarge',
-    message: `${file.folder} is too large for a config, and Docker ${tooOld.engineVersion} on ${tooOld.hostname} cannot mount it from a volume.`,
-    hint: `Mount its folder with “:ro” instead, copy it into the image, or update Docker to ${MIN_SUBPATH_ENGINE} or later.`,
-  }
+/** An older Engine ignores a subpath, and would mount the whole volume. */
+function checkSubpaths({ key, name, spec }: DesiredService, source: Source, nodes: readonly SwarmNode[]) {
+  const tooOld = findEligibleNodes(name, spec, nodes).find(
+    ({ engineVersion }) => Number.parseInt(engineVersion, 10) < MIN_SUBPATH_ENGINE,
+  )
+  return listMounts(spec).flatMap(({ Source = null, Target, VolumeOptions }): PlanFinding | [] => {
+    const subfolder = readProjectRecord(source)?.sources[key]?.[cleanPath(Target ?? '')]
+    const path = subfolder ?? VolumeOptions?.Labels?.[folderLabel]
+    if (!VolumeOptions?.Subpath || path === undefined || tooOld === undefined) return []
+    return {
+      severity: 'error',
+      code: subfolder ? 'plan.subfolderUnsupported' : 'plan.fileTooLarge',
+      message: `${path} is ${subfolder ? 'in another mounted folder' : 'too large for a config'}, and Docker ${tooOld.engineVersion} on ${tooOld.hostname} cannot mount it from a volume.`,
+      hint: `${subfolder ? 'Mount the outer folder instead,' : 'Mount its folder with “:ro” instead, copy it into the image,'} or update Docker to ${MIN_SUBPATH_ENGINE} or later.`,
+      item: Source,
+      kind: 'volume',
+      place: null,
+    }
+  })
 }
+
+/** A volume gets its owner and the image's files from a service that mounts all of it. */
+const subpathsLast = (a: FolderMount, b: FolderMount): number => Number(a.hasSubpath) - Number(b.hasSubpath)
 
 const findDigest = ({ item, nodeVolumes }: FolderVolume, nodeId: string): string | undefined =>
   nodeVolumes.get(nodeId)?.find(({ name }) => name === item.name)?.folderDigest
@@ -391,12 +407,13 @@ const formatHostnames = (nodes: readonly SwarmNode[]): string =>
 /** Finds the mount in which this volume replaces a bind-mounted folder, or returns null. */
 function findFolderMount(service: DesiredService, volume: string) {
   const container = service.spec.TaskTemplate?.ContainerSpec
-  const mount = (container?.Mounts ?? []).find((each) => each.Source === volume)
+  const own = listMounts(service.spec).filter((each) => each.Source === volume)
+  const mount = own.find((each) => !each.VolumeOptions?.Subpath) ?? own[0]
   const labels = { ...mount?.VolumeOptions?.Labels }
   const folder = labels[folderLabel]
   if (folder === undefined) return null
-  const isFile = Boolean(mount?.VolumeOptions?.Subpath)
-  const target = isFile ? FILE_VOLUME_TARGET : cleanPath(mount?.Target ?? '')
+  const hasSubpath = Boolean(mount?.VolumeOptions?.Subpath)
+  const target = hasSubpath ? FILE_VOLUME_TARGET : cleanPath(mount?.Target ?? '')
   return {
     folder,
     service,
@@ -405,7 +422,9 @@ function findFolderMount(service: DesiredService, volume: string) {
       Type !== 'bind' && Target?.startsWith(`${target}/`) ? pathInFolder(Target, target) : [],
     ),
     isReadOnly: mount?.ReadOnly === true,
-    isFile,
+    hasSubpath,
+    // Docker does not create a subpath.
+    subpaths: own.flatMap(({ VolumeOptions }) => VolumeOptions?.Subpath || []),
     options: {
       volume: { name: volume, driver: 'local', options: {}, labels },
       image: container?.Image ?? '',

@@ -9,6 +9,7 @@ import { chooseStorageNodes, storageWarning, type StorageDeps } from './chooseSt
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { localData, writtenLocalData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import type { Json } from '../../../../shared/util/json.ts'
 import { summarizeSpec } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
 import { findStorageGroups } from './storageGroups.ts'
@@ -23,6 +24,8 @@ interface PinRequest {
   readonly choices: StorageChoices
 }
 
+const listWritten = (spec: Json) => writtenLocalData(summarizeSpec(spec))
+
 export async function pinStack(
   { stack, file, live, lastSource, choices, ...request }: PinRequest,
   deps: StorageDeps,
@@ -31,12 +34,17 @@ export async function pinStack(
   const running = new Map(live.services.map(({ name, spec }) => [name, spec]))
   const hasNew = services.some(({ name }) => !running.has(name))
   const removed = hasNew && lastSource ? loadServices(lastSource, stack) : []
+  // A renamed service is recognized by its data.
+  const findRemoved = (name: string, spec: Json) =>
+    removed.find((each) => each.name === name) ??
+    removed.find((each) => listWritten(each.spec).some((source) => listWritten(spec).includes(source)))
   const { storage, pins, findings } = await chooseStorageNodes(
-    services.map(({ name, spec }) => ({
+    services.map(({ key, name, spec }) => ({
       name,
       spec,
       before: running.get(name),
-      removed: running.has(name) ? undefined : removed.find((each) => each.name === name)?.spec,
+      removed: running.has(name) ? undefined : findRemoved(name, spec)?.spec,
+      folders: Object.keys(readProjectRecord(request.source)?.sources[key] ?? {}),
     })),
     choices,
     deps,
@@ -75,7 +83,7 @@ export function withCurrentPins(source: StackSource, stack: string, live: Iterab
     const pin = ownConstraints(service?.constraints ?? []).find(namesNode)
     if (!service || !pin || !earlier.has(key) || earlier.get(key) === pin) return []
     // After a restore into a new volume, the revision's own data is still on its earlier node.
-    const data = writtenLocalData(summarizeSpec(spec))
+    const data = listWritten(spec)
     const hasMoved = data.length > 0 && data.every((each) => localData(service.data).includes(each))
     return hasMoved ? [[key, pin] as const] : []
   })

@@ -1,6 +1,7 @@
 // Decides which services get a storage node, and which of them must get the same node.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { writtenLocalData } from '../../../../shared/model/swarm/service.ts'
+import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { isPinned, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
 import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
@@ -19,6 +20,8 @@ export interface PlannedService {
   readonly before?: Json | undefined
   /** The spec in the stack's last revision, if the service has been removed since. */
   readonly removed?: Json | undefined
+  /** The targets of a project's mounted folders, which all replicas must share. */
+  readonly folders?: readonly string[]
 }
 
 export interface StorageGroup {
@@ -88,10 +91,13 @@ export function findStorageGroups(
       ...writers.map(({ nodeId }) => nodeId),
       ...toIds(group.flatMap(({ spec }) => findPinnedNodes(constraintsOf(spec), state))),
     ]
-    const hasSingleWriter = group.some(
-      (each) => replicaCount(each.spec) === 1 && each.mounts.some(({ isWritten }) => isWritten),
+    const needsOneNode = group.some(({ spec, mounts: own, folders = [] }) =>
+      own.some(
+        ({ isWritten, target }) =>
+          isWritten && (replicaCount(spec) === 1 || folders.includes(cleanPath(target))),
+      ),
     )
-    if (data.length === 0 || (!hasSingleWriter && keptOn.length + usedOn.length === 0)) return []
+    if (data.length === 0 || (!needsOneNode && keptOn.length + usedOn.length === 0)) return []
     const lastOn = toIds(services.flatMap(({ removed }) => findPinnedNodes(constraintsOf(removed), state)))
     return { services, data, inputs: mounts.filter((each) => !data.includes(each)), keptOn, usedOn, lastOn }
   })

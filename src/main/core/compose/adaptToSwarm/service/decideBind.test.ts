@@ -35,7 +35,8 @@ function translate(
     name,
     [
       ...volumes.map(
-        (each) => `${each.source?.replace(/_[0-9a-f]{8}$/, '_DIGEST')}${each.read_only ? ':ro' : ''}`,
+        (each) =>
+          `${each.source?.replace(/_[0-9a-f]{8}$/, '_DIGEST')}${each.source?.match(/_[0-9a-f]{8}$/) || !each.volume?.subpath ? '' : `/${each.volume.subpath}`}${each.read_only ? ':ro' : ''}`,
       ),
       ...configs.map(({ target }) => `config ${target}`),
     ].join(),
@@ -196,6 +197,17 @@ describe('a folder that was too large to read', () => {
     ])
   })
 
+  it('gets no hint to build it into a path that a volume hides', () => {
+    const hintOf = (service: string) =>
+      translate([service], files, { listings, volumes: '{ html: }' }).record.notes.find(
+        ({ code }) => code === 'mountTooLarge',
+      )?.hint
+    expect(hintOf('web: { image: php, volumes: ["html:/www", "./site:/www/site:ro"] }')).toContain(
+      'the mount at /www would hide',
+    )
+    expect(hintOf(web('.:/app', './site:/app/data:ro'))).toContain('COPY site /app/data')
+  })
+
   it('starts empty only by choice', () => {
     const choices = { 'services.proxy.volumes./www': { way: 'empty' } }
     expect(translate([other('proxy', './site:/www')], files, { listings, choices })).toMatchObject({
@@ -339,9 +351,9 @@ describe('a later deploy', () => {
     const copy = redeploy(restored, [other('web', './notes:/app/notes:ro')], {}, files)
     expect(copy.mounts).toEqual({ web: 'notes_DIGEST:ro' })
     const earlier = [restored, first]
-    const again = (mount: string) => redeploy(copy.source, [other('web', mount)], { earlier }, files).mounts
-    expect(again('./notes:/app/notes:ro')).toEqual(copy.mounts)
-    expect(again('./notes:/app/notes')).toEqual({ web: 'restored' })
+    const again = (mount: string) => redeploy(copy.source, [other('web', mount)], { earlier }, files)
+    expect(again('./notes:/app/notes:ro').mounts).toEqual(copy.mounts)
+    expect(again('./notes:/app/notes').mounts).toEqual({ web: 'restored' })
   })
 
   it('keeps a converted folder if a clone has only its placeholder', () => {
@@ -422,5 +434,98 @@ describe('a file that no config can hold', () => {
     ],
   ])('stays a path on the node: %s', (_, mount, files, options) => {
     expect(translate([other('proxy', mount)], files, options).mounts['proxy']).toMatch(/^\/srv\/shop\//)
+  })
+})
+
+describe('a subfolder of a writable folder', () => {
+  const site = other('site', './www:/www')
+  const worker = other('worker', './www/uploads:/up')
+  const both = 'site: { image: nginx, volumes: ["./www:/www", "./www/uploads:/www/uploads"] }'
+  const files = { 'www/index.php': 'a' }
+  const choices = { 'folders.www': { way: 'update' } }
+  const deployed = translate([site], files, { choices }).source
+
+  it.each([
+    [site, worker],
+    [worker, site],
+  ])('is in that folder’s volume, also in the next deploy', (...services) => {
+    const first = translate(services, files)
+    expect(first.mounts).toEqual({ site: 'www', worker: 'www/uploads' })
+    expect(translate(services, files, { deployed: first.source })).toMatchObject({
+      mounts: first.mounts,
+      notes: [],
+    })
+  })
+
+  it('follows that folder to a path on the node, and stays without it', () => {
+    const first = translate([site, worker], files).source
+    const onNode = { 'services.site.volumes./www': { way: 'bind', text: '/mnt/www' } }
+    expect(translate([site, worker], files, { deployed: first, choices: onNode }).mounts).toEqual({
+      site: '/mnt/www',
+      worker: '/mnt/www/uploads',
+    })
+    const options = { deployed: first, choices: { 'folders.www/uploads': { way: 'update' } } }
+    const alone = translate([worker], { 'www/uploads/logo.svg': 'a' }, options)
+    expect([alone.mounts, alone.record.folders]).toEqual([{ worker: 'www/uploads' }, {}])
+  })
+
+  it.each<[string, string[], string, Files?]>([
+    [
+      'uploads that are only read',
+      [site, other('worker', './www/uploads:/up:ro')],
+      'www/uploads:ro',
+      { 'www/uploads/logo.svg': 'a' },
+    ],
+    [
+      'settings',
+      [site, other('worker', './www/conf:/conf:ro')],
+      'config /conf/a.conf',
+      { 'www/conf/a.conf': 'a' },
+    ],
+    ['a database', [site, 'worker: { image: mysql, volumes: ["./www/db:/var/lib/mysql"] }'], 'www_db'],
+    [
+      'another service’s folder in the project',
+      [other('site', '.:/www'), other('worker', './logs:/logs')],
+      'logs',
+    ],
+    ['a subfolder that every service mounts', [both, worker], 'www_uploads'],
+  ])('decides by the facts about %s', (_, services, expected, more) => {
+    expect(translate(services, { ...files, 'www/a.png': '', ...more }).mounts['worker']).toBe(expected)
+  })
+
+  it('needs no mount of its own if it is added at its place in the folder', () => {
+    expect(translate([both], files, { deployed, choices }).mounts).toEqual({ site: 'www' })
+  })
+
+  it('keeps a volume or a copy that it already has', () => {
+    const separate = translate([site, worker], files, {
+      choices: { 'services.worker.volumes./up': { way: 'local' } },
+    })
+    expect(translate([site, worker], files, { deployed: separate.source }).mounts['worker']).toBe(
+      'www_uploads',
+    )
+    const [reader, more] = [other('worker', './www/uploads:/up:ro'), { ...files, 'www/uploads/a.txt': 'a' }]
+    const sent = translate([reader], more)
+    expect(translate([site, reader], more, { deployed: sent.source }).mounts).toMatchObject(sent.mounts)
+  })
+
+  it.each<[string, AdaptChoices]>([
+    ['www/uploads:ro', {}],
+    ['www_uploads:ro', { 'services.worker.volumes./up': { way: 'local' } }],
+  ])('stays %s if it is only read', (expected, chosen) => {
+    const services = [site, other('worker', './www/uploads:/up:ro')]
+    const first = translate(services, files, { choices: chosen }).source
+    expect(translate(services, files, { deployed: first })).toMatchObject({
+      mounts: { worker: expected },
+      notes: [],
+    })
+  })
+
+  it('is refused if an existing volume may lack it', () => {
+    const add = (more: Files, chosen: AdaptChoices = {}) =>
+      translate([site, worker], { ...files, ...more }, { deployed, choices: { ...choices, ...chosen } }).notes
+    expect(add({})).toEqual(['subfolderMissing'])
+    expect(add({ 'www/uploads/.gitkeep': '' })).toEqual([])
+    expect(add({}, { 'services.worker.volumes./up': { way: 'parent' } })).toEqual([])
   })
 })

@@ -14,6 +14,7 @@ import {
 import { readDeployedProject, type DeployedMount, type DeployedProject } from '../deployedProject.ts'
 import { findChoice, type AdaptContext } from '../ruleContext.ts'
 import type { RelativeBind } from './inspectBind.ts'
+import { hasSubpath } from './parseMount.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
 
 export interface KeptMount {
@@ -35,6 +36,8 @@ const placeOf = ({ context, cleanTarget }: RelativeBind): Place => ({
   target: cleanTarget,
 })
 const toChoiceId = ({ service, target }: Place): string => `services.${service}.volumes.${target}`
+export const choiceOf = (bind: RelativeBind) =>
+  findChoice(bind.context.stack.choices, toChoiceId(placeOf(bind)))
 const isAt = (bind: RelativeBind, place: Place): boolean => toChoiceId(placeOf(bind)) === toChoiceId(place)
 
 /** The folder identifies the data, so a mount whose service or target was renamed counts too. */
@@ -76,7 +79,7 @@ export function findKeptMount(
   if (!mount || !holdsData(mount, deployed)) return undefined
   const { source, item } = mount
   const isPath = source.startsWith('/')
-  const choice = findChoice(bind.context.stack.choices, toChoiceId(placeOf(bind)))
+  const choice = choiceOf(bind)
   const stored = findChoice(deployed.record.choices, toChoiceId(mount))
   if (choice?.way === 'out' || choice?.way === 'configs') return undefined
   const option =
@@ -102,7 +105,9 @@ export function findFormerMount({ context, projectPath }: RelativeBind): KeptMou
   const former = source && readDeployedProject(source)
   const kept = former && binds.get(projectPath)?.flatMap((each) => findKeptMount(each, former) ?? [])[0]
   // Another folder or a named volume may have taken over the storage.
-  return !kept || deployed.mounts.some((each) => each.source === kept.source) ? undefined : kept
+  return !kept || deployed.mounts.some((each) => each.source === kept.source && !hasSubpath(each.item))
+    ? undefined
+    : kept
 }
 
 /** Conversions and version 0.3 did not record a mount's folder, so compare the host path or the volume's label. */

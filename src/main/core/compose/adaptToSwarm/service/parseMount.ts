@@ -3,7 +3,7 @@ import { isMap } from 'yaml'
 import { normalizeMountSource } from '../../load/paths.ts'
 import { splitMount } from '../../resolve/shortSyntax.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
-import { textIn, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { hasKey, mapIn, textIn, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
 
 export interface Mount {
   readonly source: string
@@ -63,3 +63,5 @@ export function splitVolumeEntry(item: unknown): VolumeEntry {
     readOnly: isMap(item) ? textIn(item, 'read_only') === 'true' : options.split(',').includes('ro'),
   }
 }
+
+export const hasSubpath = (item: unknown): boolean => isMap(item) && hasKey(mapIn(item, 'volume'), 'subpath')

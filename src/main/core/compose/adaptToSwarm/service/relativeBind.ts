@@ -7,11 +7,11 @@ import {
   ensureMap,
   mapping,
   plainScalar,
-  quoted,
   seqIn,
   setKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { FOLDER_LIMITS } from '../../folderManifest.ts'
+import { isAtOrBelow } from '../../mountedFiles.ts'
 import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { digestFiles, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
@@ -29,7 +29,8 @@ import {
   type RelativeBind,
 } from './inspectBind.ts'
 import { reuseMount } from './keptMount.ts'
-import { resolveMount, targetOf, type Mount } from './parseMount.ts'
+import { findParentFolder, mountSubfolder, toSubpathMount } from './nestedMount.ts'
+import { hasSubpath, resolveMount, splitVolumeEntry, targetOf, type Mount } from './parseMount.ts'
 
 export function recordBinds(context: RuleContext): void {
   const { binds, targets } = context.stack
@@ -50,12 +51,17 @@ export const isProjectPath = ({ source, target }: Mount): boolean =>
 /** Returns the mount's replacement. An empty list removes the mount. */
 export function adaptRelativeBind(context: RuleContext, item: unknown, mount: Mount): readonly unknown[] {
   const bind = inspectBind(context, mount)
+  const parent = findParentFolder(bind)
+  if (parent !== undefined) {
+    const [entry] = replaceBind(parent.bind, null, parent.choice, parent.decision)
+    return mountSubfolder(bind, parent, splitVolumeEntry(entry).source, item)
+  }
   const decision = decideBind(bind)
   const choice = proposeReplacement(bind, item, decision)
   if (!choice.on) return [item]
   const kept = keptBy(choice, decision)
-  const replacement = kept ? [reuseMount(bind, kept)] : replaceBind(bind, item, choice, decision)
-  const hasVolume = !['out', 'configs', 'bind', 'empty'].includes(choice.way ?? '')
+  const replacement = replaceBind(bind, item, choice, decision)
+  const hasVolume = !['out', 'configs', 'bind', 'empty'].includes(choice.way ?? '') && !hasSubpath(kept?.item)
   const isUpdated = hasVolume && !decision.isCopy && adaptFolderUpdates(bind, kept !== undefined)
   if (bind.localPath === null) recordOutcome(bind, choice, decision, isUpdated)
   return replacement
@@ -161,7 +167,16 @@ function describeWay({ way, text }: Choice, objects: string, volume: string): re
   ]
 }
 
-function describeInlineBuild({ context, path, target, inBuild }: RelativeBind): string {
+function describeInlineBuild({ context, path, target, cleanTarget, inBuild }: RelativeBind): string {
+  const { targets, binds } = context.stack
+  const code = [...binds.values()]
+    .flat()
+    .flatMap((each) => (each.context === context && decideBind(each).way === 'out' ? each.cleanTarget : []))
+  const volume = targets
+    .get(context.service ?? '')
+    ?.find((each) => ![cleanTarget, ...code].includes(each) && isAtOrBelow(cleanTarget, each))
+  if (volume !== undefined)
+    return `Copy the folder to a node, and choose “bind” with its path. In the image, the mount at ${volume} would hide its later versions.`
   if (inBuild !== null)
     return `Replace the mount with “COPY ${inBuild || '.'} ${target}” in the service’s Dockerfile.`
   const dockerfile = `FROM ${imageOf(context) || 'IMAGE'}\nCOPY . ${target}`
@@ -171,9 +186,12 @@ function describeInlineBuild({ context, path, target, inBuild }: RelativeBind): 
 function replaceBind(
   bind: RelativeBind,
   item: unknown,
-  { way, text }: Choice,
-  { isCopy }: BindDecision,
+  choice: Choice,
+  decision: BindDecision,
 ): readonly unknown[] {
+  const kept = keptBy(choice, decision)
+  if (kept) return [reuseMount(bind, kept)]
+  const [{ way, text }, { isCopy }] = [choice, decision]
   const { context, path, projectPath, target, options } = bind
   const { mounted, name } = context.stack
   // The mount is removed because this service's image contains the files. Do not save this choice for other
@@ -201,22 +219,10 @@ function replaceBind(
     ...(isNfs || hasLocalData || (way === 'local' && !isCopy && needsOwnOwner(bind)) ? ['nocopy'] : []),
   ]
   const volume = declareVolume(bind, way, enteredText, isNamedAfterFiles)
-  if (isNamedAfterFiles && bind.isOneFile) return [mountFileOf(volume, bind)]
+  if (isNamedAfterFiles && bind.isOneFile)
+    return [toSubpathMount(volume, escapeDollars(posix.basename(projectPath)), { target, readOnly: true })]
   return [plainScalar(`${volume}:${target}${formatOptions(flags)}`)]
 }
-
-/** Mounts a file that is too large for a config from its volume. */
-const mountFileOf = (volume: string, { projectPath, target }: RelativeBind) =>
-  mapping({
-    type: plainScalar('volume'),
-    source: plainScalar(volume),
-    target: plainScalar(target),
-    read_only: plainScalar('true'),
-    volume: mapping({
-      nocopy: plainScalar('true'),
-      subpath: quoted(escapeDollars(posix.basename(projectPath))),
-    }),
-  })
 
 /** Records what the next translation and the plan's guard need, and warns if the service will lack files. */
 function recordOutcome(
