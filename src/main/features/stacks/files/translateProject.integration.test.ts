@@ -155,3 +155,34 @@ test.each([
     warns ? [expect.stringMatching(/^web: themes\/dark is left out, .* submodule/)] : [],
   )
 })
+
+test('a commit that renames a service keeps its folder’s path', async () => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const location = { url: repository.url, ref: '', path: '' }
+  const commit = (name: string) =>
+    repository.commit(name, {
+      'compose.yaml': `services: { ${name}: { image: nginx, volumes: [./uploads:/up] } }`,
+    })
+  const translate = (committed: GitSource, deployed?: GitSource): GitSource => {
+    const first = { 'services.web.volumes./up': { way: 'bind', text: '/srv/files' } }
+    const choices = (deployed && readProjectRecord(deployed)?.choices) ?? first
+    return { ...committed, ...translateProject(committed, { stack: 'shop', choices, deployed }).source }
+  }
+  commit('web')
+  let deployed = translate((await readRepository(location, git, signal)).source)
+  for (const name of ['app', 'site']) {
+    commit(name)
+    const last = deployed
+    const options = { stack: 'shop', variables: {}, git, signal, mayDiffer: async () => false }
+    const { source, conflicts } = await fetchNewestFiles(last, location, {
+      ...options,
+      translate: (committed) => translate(committed, last),
+    })
+    expect([conflicts, loadStack(source).file?.services]).toMatchObject([
+      [],
+      [{ name, volumes: [{ source: '/srv/files' }] }],
+    ])
+    deployed = { ...source, git: source.git ?? last.git }
+  }
+})
