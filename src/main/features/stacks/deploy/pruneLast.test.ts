@@ -33,7 +33,13 @@ it.each([
     const guarded = { ...tools, guardSites: async () => toGuard(after) }
     const ids = { secrets: {}, configs: {} }
     const updates = runDeploySteps(pending, ids, guarded, swarm.steps, signal, {}, [[], []], toGuard(before))
-    const last = (await swarm.settle(Array.fromAsync(updates))).at(-1)
-    expect([last?.state, swarm.events.includes('stop old')]).toEqual([state, isRemoved])
+    const readLastState = async (last = '') => {
+      for await (const update of updates) last = update.state
+      return last
+    }
+    expect([await swarm.settle(readLastState()), swarm.events.includes('stop old')]).toEqual([
+      state,
+      isRemoved,
+    ])
   },
 )
