@@ -98,6 +98,7 @@ describe('a viewer', () => {
         "files.read",
         "files.warning",
         "files.download",
+        "stacks.listUploadNeeds",
         "stacks.plan",
         "stacks.planStorage",
         "stacks.planRevision",

@@ -3,23 +3,24 @@ import { isBuildConstraint, isBuiltImage } from '../apps/localImages.ts'
 import { DOMAINS_LABEL } from './projectDomains.ts'
 import type { PlanField, PlanItem, StackPlan, StackRevision, StackSource } from '../model/swarm/stack.ts'
 
-export type Code = Pick<StackRevision, 'commit' | 'subject' | 'isDirty'>
+export type Code = Pick<StackRevision, 'commit' | 'subject' | 'isDirty' | 'isUnverified'>
 
 export const BUILT_IMAGE_PATTERN = /[\w.:/-]+_build(?:(?::[0-9a-f]{12}|@sha256:)[^\s,]*|(?=\]))/g
 
 /** For example, `247865f Gift cards`. Empty without a commit. */
-export function formatCode({ commit, subject = '', isDirty }: Code = {}): string {
+export function formatCode({ commit, subject = '', isDirty, isUnverified }: Code = {}): string {
   // Anyone with access to Docker can write a subject, and the command line prints it.
   const text = `${commit?.slice(0, 7)} ${subject.replaceAll(/\p{Cc}/gu, ' ')}`.trimEnd()
-  return commit === undefined ? '' : `${text}${isDirty ? ' (with uncommitted changes)' : ''}`
+  const note = isDirty ? ' (with uncommitted changes)' : isUnverified ? ' (uploaded, may have changes)' : ''
+  return commit === undefined ? '' : text + note
 }
 
 /** False if the first commit of either repository is unknown. */
 export const isOtherRepository = ({ code }: StackSource, last: StackSource | undefined): boolean =>
   Boolean(code?.firstCommit && last?.code?.firstCommit && code.firstCommit !== last.code.firstCommit)
 
-export const describeBuild = ({ commit, isDirty }: Code = {}): string =>
-  commit === undefined ? 'built from source' : `built from ${formatCode({ commit, isDirty })}`
+export const describeBuild = (code: Code = {}): string =>
+  `built from ${formatCode({ ...code, subject: '' }) || 'source'}`
 
 /** Returns undefined unless Swarmdeck built the image. Several commits can have the same image. */
 export function describeBuiltImage(image: string, revisions: readonly StackRevision[]): string | undefined {

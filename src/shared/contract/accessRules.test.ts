@@ -64,7 +64,7 @@ it('gives each method these rules', () => {
       connections.test connections.disconnect connections.provideSecret connections.answer
       builds.hold standalone.hold
     operator, none of the clusters, any stack:
-      connections.connectAll files.uploadPiece files.uploadEnd files.uploadCancel
+      connections.connectAll files.uploadPiece files.uploadEnd files.uploadCancel stacks.listUploadNeeds
     operator, none of the clusters, depends on the input, any stack:
       stacks.readGit
     operator, none of the clusters, depends on the input:

@@ -85,6 +85,15 @@ export const stacksContract = {
     needs: needsVariables,
     stacks: { about: variablesIn },
   }),
+  /** Returns the untracked files that an upload still lacks, and the listings of its mounts. Reads only its input. */
+  listUploadNeeds: query(
+    z.object({
+      source: stackSource,
+      untracked: z.array(z.object({ path: z.string().max(4096), size: z.number() })),
+    }),
+    z.object({ needed: z.array(z.string()), listings: stackSource.shape.listings }),
+    { role: 'operator', clusters: 'none', stacks: stackIndependent },
+  ),
   /** Translates a Compose project into stack files. Returns the changes and the resulting files. */
   adapt: query(
     onConnection.extend({

@@ -171,6 +171,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       list: [target],
       get: [target],
       check: withVariables,
+      listUploadNeeds: withVariables.map((input) => ({ ...input, untracked: [{ path: '.env', size: 1 }] })),
       adapt: withVariables.map((input) => ({ ...target, ...input })),
       editService: [
         {

@@ -11,6 +11,7 @@ import { getStack, listStacks } from '../../core/state/stacks.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import { duplicateStack } from './duplicate/duplicateStack.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
+import { listUploadNeeds } from './files/listUploadNeeds.ts'
 import type { StackPlanHandlers } from './plan/planHandlers.ts'
 import type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 
@@ -46,6 +47,7 @@ export function stacksHandlers(
         ? exportLive(engine, target, signal)
         : duplicateStack(await readLiveStack(engine, target, signal), copy)
     },
+    listUploadNeeds: ({ source, untracked }) => listUploadNeeds(source, untracked),
     ...files,
   }
 }

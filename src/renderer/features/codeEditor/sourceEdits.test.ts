@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { problem, source } from '../../../testing/stacks/stackFixtures.ts'
 import { findNextProblem, formatProblemCounts, sortProblems } from '../stacks/editor/problemOrder.ts'
-import { readFiles, sourceOfFiles } from '../stacks/editor/readFiles.ts'
+import { findComposeFiles, readFiles } from '../stacks/editor/readFiles.ts'
 import {
   moveFileUp,
   validatePath,
@@ -38,15 +38,12 @@ describe('editing a source', () => {
 
 describe('selected files', () => {
   it('use the topmost Compose file as the main file and merge its override file', () => {
-    const found = sourceOfFiles([
-      file('shop/docker-compose.override.yml'),
-      file('shop/docker-compose.yml'),
-      file('shop/nginx/nginx.conf'),
-      file('README.md'),
-    ])
-    expect(found?.compose).toEqual(['docker-compose.yml', 'docker-compose.override.yml'])
-    expect(found?.files.map(({ path }) => path)).toContain('nginx/nginx.conf')
-    expect(sourceOfFiles([file('README.md')])).toBeNull()
+    const paths = ['shop/docker-compose.override.yml', 'shop/docker-compose.yml', 'ci.yml', 'README.md']
+    expect(findComposeFiles(paths)).toEqual({
+      root: 'shop/',
+      compose: ['docker-compose.yml', 'docker-compose.override.yml'],
+    })
+    expect(() => findComposeFiles(['README.md'])).toThrow('None of the selected files')
   })
   it('are read as text, or as base64 if binary', async () => {
     const [text, bytes, utf16] = await readFiles([

@@ -2,7 +2,6 @@
 import { Switch, TextInput } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { stackName, type StackSource } from '../../../shared/model/swarm/stack.ts'
@@ -14,7 +13,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { sourceOfFiles } from '../stacks/editor/readFiles.ts'
+import { findComposeFiles } from '../stacks/editor/readFiles.ts'
 import { VariablesPanel } from '../stacks/editor/VariablesPanel.tsx'
 import { emptySource, hasSource, SourceFields, type SourceForm } from '../stacks/SourceFields.tsx'
 
@@ -152,10 +151,7 @@ async function loadSource(client: Client, form: SourceForm): Promise<StackSource
       profiles: [],
     }
   }
-  const source = sourceOfFiles(files)
-  if (source === null)
-    throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
-      hint: 'Include the Compose file, for example docker-compose.yml.',
-    })
-  return source
+  // These files were chosen one by one, so they are all in one folder.
+  const { compose } = findComposeFiles(files.map((file) => file.path))
+  return { files: [...files], compose, env: {}, profiles: [] }
 }

@@ -60,6 +60,26 @@ it('offers only stacks to a token that is limited to stacks', () => {
   expect(screen.getByLabelText('Repository')).toHaveValue('https://git.test/acme/shop.git')
 })
 
+it('offers a path on the host only to an admin', async () => {
+  const getPopup = () => screen.getByRole('button', { name: /^Folder/ }).getAttribute('aria-haspopup')
+  const { unmount } = renderCluster(<DeployPage />)
+  expect(getPopup()).toBe('menu')
+  unmount()
+  const secrets = { persistent: true, reason: '' }
+  const info = {
+    version: '1',
+    host: 'browser',
+    platform: 'linux',
+    user: 'mia',
+    role: 'operator',
+    since: '2026-01-01T10:00:00.000Z',
+    dataDir: '',
+    secrets,
+  }
+  renderCluster(<DeployPage />, { answers: { 'app.info': () => info } })
+  await waitFor(() => expect(getPopup()).toBeNull())
+})
+
 it('takes a repository back from the app form without putting it in a URL', async () => {
   const isStack = new AppError('input.invalid', 'This is a stack.', { details: { compose: 'compose.yml' } })
   renderCluster(

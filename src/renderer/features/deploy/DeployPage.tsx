@@ -12,6 +12,7 @@ import {
   type DragEvent,
   type KeyboardEvent,
 } from 'react'
+import { flushSync } from 'react-dom'
 import { Link, useSearchParams } from 'react-router'
 import { MAX_FILE_CHARS } from '../../../shared/text/sizeLimits.ts'
 import { isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
@@ -145,7 +146,7 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
               {...plainText}
               autoFocus
               aria-label="Search or paste"
-              placeholder="Search templates, or paste an image, a Git URL, a Compose file or a docker run command"
+              placeholder="Search templates, or paste an image, a path, a Git URL, a Compose file or a docker run command"
               rows={shownText.split('\n', MAX_FIELD_ROWS).length}
               value={shownText}
               onPaste={(event) => {
@@ -168,6 +169,12 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
               isImageDefault={input.kind === 'image' && !isTemplateDefault}
               forms={forms}
               onGitStack={setGitStack}
+              onPath={() => {
+                flushSync(() => setText('/'))
+                forms.reading.reset()
+                find('textarea')?.focus()
+                page.current?.querySelector('textarea')?.select()
+              }}
             />
           </div>
           {text === '' && <SampleProjectNotice />}

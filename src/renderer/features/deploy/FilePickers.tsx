@@ -1,5 +1,5 @@
 // Opens a folder or files with the system's file picker.
-import { ActionIcon, FileButton } from '@mantine/core'
+import { ActionIcon, FileButton, Menu } from '@mantine/core'
 import { IconFolderOpen, IconUpload } from '@tabler/icons-react'
 import { useRef, type ChangeEvent } from 'react'
 import { usePathChooser } from '../../ui/form/PathInput.tsx'
@@ -11,7 +11,8 @@ interface PickerProps {
   readonly onOpen: DeployForms['openFiles']
 }
 
-export function FolderCard({ onOpen }: PickerProps) {
+/** @param props `onPath` is null if the user may not read the host's folders */
+export function FolderCard({ onOpen, onPath }: PickerProps & { readonly onPath: (() => void) | null }) {
   const choosePath = usePathChooser()
   const input = useRef<HTMLInputElement>(null)
   const upload = ({ currentTarget }: ChangeEvent<HTMLInputElement>) => {
@@ -19,6 +20,8 @@ export function FolderCard({ onOpen }: PickerProps) {
     if (selection.files.length > 0) onOpen(selection)
     currentTarget.value = ''
   }
+  const description = choosePath ? 'A Compose project or source code' : 'Upload a Compose project'
+  const card = { icon: <IconFolderOpen />, name: 'Folder', description }
   return (
     <>
       {/* React's types lack this attribute, but all supported browsers implement it. */}
@@ -30,16 +33,26 @@ export function FolderCard({ onOpen }: PickerProps) {
         onChange={upload}
         {...{ webkitdirectory: '' }}
       />
-      <CardButton
-        icon={<IconFolderOpen />}
-        name="Folder"
-        description={choosePath ? 'A Compose project or source code' : 'Upload a Compose project'}
-        onClick={() =>
-          choosePath
-            ? onOpen(choosePath({ kind: 'folder', title: 'Folder to deploy' }))
-            : input.current?.click()
-        }
-      />
+      {choosePath || onPath === null ? (
+        <CardButton
+          {...card}
+          onClick={() =>
+            choosePath
+              ? onOpen(choosePath({ kind: 'folder', title: 'Folder to deploy' }))
+              : input.current?.click()
+          }
+        />
+      ) : (
+        <Menu position="bottom-start" returnFocus={false}>
+          <Menu.Target>
+            <CardButton {...card} description="Upload it, or enter its path" />
+          </Menu.Target>
+          <Menu.Dropdown>
+            <Menu.Item onClick={() => input.current?.click()}>Upload from this computer…</Menu.Item>
+            <Menu.Item onClick={onPath}>Enter a path on the host</Menu.Item>
+          </Menu.Dropdown>
+        </Menu>
+      )}
     </>
   )
 }

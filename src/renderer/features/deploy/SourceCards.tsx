@@ -17,9 +17,10 @@ interface SourceCardsProps {
   readonly isImageDefault: boolean
   readonly forms: DeployForms
   readonly onGitStack: (location: GitLocation) => void
+  readonly onPath: () => void
 }
 
-export function SourceCards({ input, isImageDefault, forms, onGitStack }: SourceCardsProps) {
+export function SourceCards({ input, isImageDefault, forms, onGitStack, onPath }: SourceCardsProps) {
   const clusterBlock = useDisabledReason('cluster')
   const adminBlock = useGlobalRoleBlock()
   const renderGitCard = (location: GitLocation, isDefault = false) => (
@@ -38,7 +39,7 @@ export function SourceCards({ input, isImageDefault, forms, onGitStack }: Source
       const image = input.kind === 'image' ? input.image : undefined
       return (
         <>
-          <FolderCard onOpen={forms.openFiles} />
+          <FolderCard onOpen={forms.openFiles} onPath={adminBlock === null ? onPath : null} />
           {renderGitCard({ url: '', ref: '', path: '' })}
           <div className={classes.withMenu}>
             <CardButton

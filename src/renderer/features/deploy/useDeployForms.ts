@@ -1,7 +1,6 @@
 // Opens the stack editor, the service form or the app form, filled in through its draft.
 import { useMutation } from '@tanstack/react-query'
 import { useNavigate } from 'react-router'
-import { AppError } from '../../../shared/errors.ts'
 import type { GitLocation, StackSource } from '../../../shared/model/swarm/stack.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
@@ -13,8 +12,9 @@ import { prefillDraft } from '../drafts/prefillDraft.ts'
 import { emptyForm, type FormValues } from '../services/form/formValues.ts'
 import { stackDraftKey, startDraft, type StackDraft } from '../stackDrafts/stackDraft.ts'
 import { isComposeProject, translateDraft } from '../stackDrafts/translateDraft.ts'
-import { readFiles, sourceOfFiles, type Selection } from '../stacks/editor/readFiles.ts'
+import type { Selection } from '../stacks/editor/readFiles.ts'
 import { listComposeChoices } from '../stacks/editor/RepositoryForm.tsx'
+import { readUpload } from './readUpload.ts'
 import { suggestGitName, suggestName, suggestServiceName } from './suggestName.ts'
 
 export type DeployForms = ReturnType<typeof useDeployForms>
@@ -71,12 +71,7 @@ export function useDeployForms() {
         { url: chosen, ref: '', path: '' },
         suggestName(chosen),
       )
-    const source = sourceOfFiles(await readFiles(chosen.files))
-    if (source === null)
-      throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
-        hint: 'Include the Compose file, such as docker-compose.yml.',
-      })
-    return toDraft(source, chosen.folderName)
+    return toDraft(await readUpload(client, chosen), chosen.folderName)
   }
   const reading = useMutation({ mutationFn: (read: () => ReturnType<typeof readChoice>) => read() })
   const open = (read: () => ReturnType<typeof readChoice>) =>

@@ -73,6 +73,8 @@ export const stackCode = z.object({
   subject: z.string().max(200),
   /** True if the checkout had uncommitted changes. */
   isDirty: z.boolean().optional(),
+  /** True for an upload, whose files were not compared with the commit. */
+  isUnverified: z.boolean().optional(),
   /** The first commit of a folder's repository. A shallow clone does not know it. */
   firstCommit: z.hex().max(64).optional(),
 })
@@ -483,7 +485,7 @@ export const stackRevision = z.object({
   author: z.string().optional(),
   /** The commit of the files, or of the pipeline that deployed them. */
   commit: z.string().optional(),
-  ...stackCode.pick({ subject: true, isDirty: true }).partial().shape,
+  ...stackCode.pick({ subject: true, isDirty: true, isUnverified: true }).partial().shape,
   /** True if this installation has the log of the deploy. */
   hasLog: z.boolean().optional(),
   /** True if only the author has the files, because the record in the swarm is too large or unreadable. */

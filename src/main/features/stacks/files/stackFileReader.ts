@@ -16,8 +16,8 @@ export const MAX_FILES = 400
 /** Leaves room for the other files beside a folder of `MAX_FILES`. A source can have 500. */
 const MAX_FILES_WITH_FOLDERS = 480
 /** A mount up to this size is always read, because it may become configs. Swarm limits a config to 1000 KiB. */
-const SMALL_MOUNT = { files: 50, bytes: 1000 * 1024 }
-const MAX_LISTED_FILES = 1000
+export const SMALL_MOUNT = { files: 50, bytes: 1000 * 1024 }
+export const MAX_LISTED_FILES = 1000
 
 export class StackFileReader {
   readonly folder: string

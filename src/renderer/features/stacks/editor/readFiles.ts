@@ -1,6 +1,6 @@
-// Reads the files that the user selects or drops, and builds a `StackSource` from them.
+// Reads the files that the user selects or drops.
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { isYaml } from '../../codeEditor/sourceEdits.ts'
@@ -18,26 +18,28 @@ export interface ChosenFile {
 
 export interface Selection {
   readonly files: readonly ChosenFile[]
+  /** The files in the folder's `.git`. They never leave the browser. */
+  readonly git?: readonly ChosenFile[]
   /** Empty unless a single folder was chosen or dropped. */
   readonly folderName: string
 }
 
 /** Throws AppError `input.invalid` if there are too many files or they are too large. */
-export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly StackFile[]> {
+export async function readFiles(
+  chosen: readonly ChosenFile[],
+  hint = 'Select only the Compose file and the files it references.',
+): Promise<readonly StackFile[]> {
   if (chosen.length > MAX_FILES)
     throw new AppError(
       'input.invalid',
-      `You selected ${chosen.length} files. A stack can have at most ${MAX_FILES}.`,
+      `${chosen.length} files would be uploaded, but the limit is ${MAX_FILES}.`,
+      { hint },
     )
   const oversizedFile = chosen.find(({ file }) => file.size > MAX_FILE_BYTES)
   if (oversizedFile !== undefined)
-    throw new AppError('input.invalid', `${oversizedFile.path} is larger than 5 MiB.`, {
-      hint: 'Leave this file out, or select only the Compose files.',
-    })
+    throw new AppError('input.invalid', `${oversizedFile.path} is larger than 5 MiB.`, { hint })
   if (chosen.reduce((sum, { file }) => sum + file.size, 0) > MAX_TOTAL_BYTES)
-    throw new AppError('input.invalid', 'Together these files are larger than 8 MiB.', {
-      hint: 'Select only the Compose file and the files it references.',
-    })
+    throw new AppError('input.invalid', 'Together these files are larger than 8 MiB.', { hint })
   return Promise.all(chosen.map(async ({ path, file }) => textOrBytes(path, await file.arrayBuffer())))
 }
 
@@ -68,24 +70,22 @@ const standardComposeNames = [
 
 /**
  * Picks the main Compose file and its override file. Prefers a standard name such as compose.yml, closest to
- * the root, and falls back to the first YAML file. Returns null if there is no YAML file.
+ * the root, and falls back to the first YAML file. `compose` is relative to `root`.
  */
-export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
+export function findComposeFiles(paths: readonly string[]): { root: string; compose: string[] } {
   const depth = (path: string): number => path.split('/').length
-  const byDepth = [...files].sort((a, b) => depth(a.path) - depth(b.path) || a.path.localeCompare(b.path))
+  const byDepth = paths.filter(isYaml).sort((a, b) => depth(a) - depth(b) || a.localeCompare(b))
   const standardFile = standardComposeNames
-    .flatMap((name) => byDepth.find((file) => baseName(file.path) === name) ?? [])
-    .sort((a, b) => depth(a.path) - depth(b.path))[0]
-  const main = standardFile ?? byDepth.find((file) => isYaml(file.path))
-  if (main === undefined) return null
-  const root = main.path.slice(0, main.path.length - baseName(main.path).length)
-  const stackFiles = files
-    .filter((file) => file.path.startsWith(root))
-    .map((file) => ({ ...file, path: file.path.slice(root.length) }))
-  const name = baseName(main.path)
-  const override = name.replace(/(\.ya?ml)$/i, '.override$1')
-  const compose = stackFiles.some((file) => file.path === override) ? [name, override] : [name]
-  return { files: stackFiles, compose, env: {}, profiles: [] }
+    .flatMap((name) => byDepth.find((path) => baseName(path) === name) ?? [])
+    .sort((a, b) => depth(a) - depth(b))[0]
+  const main = standardFile ?? byDepth[0]
+  if (main === undefined)
+    throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
+      hint: 'Include the Compose file, such as docker-compose.yml.',
+    })
+  const root = main.slice(0, main.length - baseName(main).length)
+  const override = main.replace(/(\.ya?ml)$/i, '.override$1')
+  return { root, compose: [main, override].filter((path) => byDepth.includes(path)).map(baseName) }
 }
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
@@ -96,13 +96,15 @@ export function selectionFromFiles(list: Iterable<File>): Selection {
     const [folderName = '', ...names] = (file.webkitRelativePath || `/${file.name}`).split('/')
     return { file, folderName, names }
   })
-  return {
-    files: all
-      .filter(({ names }) => !names.some(isIgnored))
-      .map(({ file, names }) => ({ file, path: names.join('/') })),
-    folderName: all[0]?.folderName ?? '',
-  }
+  const chosen = all.map(({ file, names }) => ({ file, path: names.join('/') }))
+  return toSelection(chosen, all[0]?.folderName ?? '')
 }
+
+const toSelection = (all: readonly ChosenFile[], folderName: string): Selection => ({
+  files: all.filter(({ path }) => !path.split('/').some(isIgnored)),
+  git: all.filter(({ path }) => path.startsWith('.git/')),
+  folderName,
+})
 
 /**
  * In the desktop app, returns the path of a single dropped folder or Compose file. Reading by path has no size
@@ -124,14 +126,14 @@ export async function selectionFromDrop(data: DataTransfer): Promise<Selection> 
   const folder = entries.length === 1 && firstEntry?.isDirectory === true ? firstEntry : null
   const rootEntries = folder === null ? entries : await childrenOf(folder)
   const found = await Promise.all(rootEntries.map((entry) => filesUnder(entry, '')))
-  return { files: found.flat(), folderName: folder?.name ?? '' }
+  return toSelection(found.flat(), folder?.name ?? '')
 }
 
 const isIgnored = (name: string): boolean => /^(\.git|node_modules)$/.test(name) || isFileManagerFile(name)
 
 async function filesUnder(entry: FileSystemEntry, folder: string): Promise<readonly ChosenFile[]> {
-  if (isIgnored(entry.name)) return []
   const path = `${folder}${entry.name}`
+  if (path !== '.git' && (isIgnored(entry.name) || /^\.git\/(objects|lfs|modules)$/.test(path))) return []
   if (isFile(entry)) {
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject))
     return [{ path, file }]
