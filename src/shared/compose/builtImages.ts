@@ -1,5 +1,6 @@
 // Describes a stack's code and built images by their commit, without the internal names, constraints and labels.
 import { isBuildConstraint, isBuiltImage } from '../apps/localImages.ts'
+import { FILES_LABEL_PREFIX } from './folderVolumes.ts'
 import { DOMAINS_LABEL } from './projectDomains.ts'
 import type { PlanField, PlanItem, StackPlan, StackRevision, StackSource } from '../model/swarm/stack.ts'
 
@@ -38,6 +39,7 @@ export const withoutBuildFields = (changes: Changes, before = 'current build'): 
   changes.items.map((item) => {
     const isPending = willBuild(changes, item)
     const fields = withoutRouteLabels(item.fields)
+      .map(describeFilesLabel)
       // The platforms are unknown until the image is built.
       .filter(({ name }) => !isPending || !name.startsWith('platforms.'))
       .flatMap((field) => hideBuildField(field, before, describeBuild(changes.code)))
@@ -47,6 +49,13 @@ export const withoutBuildFields = (changes: Changes, before = 'current build'): 
       ? { ...item, fields, note: item.note.replace(/\bwill\b/, 'may'), mayStay }
       : { ...item, fields }
   })
+
+function describeFilesLabel(field: PlanField): PlanField {
+  const prefix = `labels.${FILES_LABEL_PREFIX}`
+  if (!field.name.startsWith(prefix)) return field
+  const [now, after] = [field.now && 'deployed version', field.after && 'new version']
+  return { ...field, name: `files of ${field.name.slice(prefix.length)}`, now, after }
+}
 
 /** A project's domains stand for the labels that route them. */
 function withoutRouteLabels(fields: readonly PlanField[]): readonly PlanField[] {

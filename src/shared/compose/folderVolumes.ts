@@ -18,7 +18,7 @@ export const folderCopyLabel = 'swarmdeck.folder-copy'
 /** The ID of the choice that turns the updates of a folder's volume on (`update`) or off (`keep`). */
 export const folderChoiceId = (folder: string): string => `folders.${folder}`
 
-const FILES_LABEL_PREFIX = 'swarmdeck.files.'
+export const FILES_LABEL_PREFIX = 'swarmdeck.files.'
 
 /** The version of a folder's tracked files that a service expects in the volume at `target`. */
 export interface FolderVersion {

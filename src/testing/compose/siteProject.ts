@@ -1,5 +1,5 @@
 // A Compose project like a PHP site: a pulled image, a user other than root, and one folder of code and uploads.
-import type { Files } from '../stacks/projectFolder.ts'
+import type { Files } from '../stacks/writeFiles.ts'
 
 /** `?upload=NAME` stores a file, and `?edit=PATH` changes one. Each response lists the whole site. */
 const SCRIPT = `#!/bin/sh

@@ -1,4 +1,5 @@
 // Deploys a project's mounted folders to nodes whose volumes are local folders. The scripts run with this machine's `sh`.
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
@@ -7,6 +8,7 @@ import { assert, onTestFinished } from 'vitest'
 import { adaptStack } from '../../main/core/compose/adaptToSwarm/adaptStack.ts'
 import { stackRequests } from '../../main/core/compose/buildDeployRequests.ts'
 import { loadStack } from '../../main/core/compose/loadStack.ts'
+import { findProgram } from '../../main/core/platform/processes.ts'
 import { readStackFolder } from '../../main/features/stacks/files/readStackFolder.ts'
 import type { WithHelper } from '../../main/features/stacks/folders/folderHelper.ts'
 import { planFolders } from '../../main/features/stacks/folders/planFolders.ts'
@@ -36,13 +38,21 @@ interface DeployOptions {
 
 const { signal } = new AbortController()
 
-export function createFolderSwarm(files: Parameters<TestRepository['commit']>[1]) {
+export const busybox = findProgram('busybox', { env: process.env })
+
+export function createFolderSwarm(
+  files: Parameters<TestRepository['commit']>[1],
+  tools: 'GNU' | 'BusyBox' = 'GNU',
+) {
   const root = mkdtempSync(join(tmpdir(), 'swarmdeck-folders-'))
   onTestFinished(() => rmSync(root, { recursive: true, force: true }))
   const repository = new TestRepository(join(root, 'project'))
   repository.commit('Start', files)
   const state = { node: 'node1', unreachable: '', helpers: 0, sentBytes: 0 }
   const labelsByPath = new Map<string, Readonly<Record<string, string>>>()
+  const bin = join(root, 'bin')
+  mkdirSync(bin)
+  if (tools === 'BusyBox') execFileSync(busybox ?? '', ['--install', '-s', bin])
   const history: StoredRevision[] = []
   let live: LiveService[] = []
 
@@ -57,7 +67,7 @@ export function createFolderSwarm(files: Parameters<TestRepository['commit']>[1]
     for (const [name, { Source, VolumeOptions }] of Object.entries(mounts))
       symlinkSync(createVolume(pathOf(Source ?? '', node.id), VolumeOptions?.Labels ?? {}), join(cwd, name))
     state.helpers += 1
-    const local = createLocalShell(node.id, cwd, cwd)
+    const local = createLocalShell(node.id, cwd, bin)
     async function* count(input: AsyncIterable<Uint8Array>) {
       for await (const chunk of input) {
         state.sentBytes += chunk.length

@@ -1,21 +1,15 @@
 // A Compose project in a temporary folder, and the commands that a user runs in it.
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { parseCommand } from '../../cli/arguments.ts'
 import { runCommand } from '../../cli/stack/runCommand.ts'
 import { createPrinter, type Terminal } from '../../cli/stack/terminal.ts'
 import { fakeStreams } from './fakeStreams.ts'
+import { writeFiles, type Files } from './writeFiles.ts'
 
-export type Files = Readonly<Record<string, string>>
-
-export function writeFiles(folder: string, files: Files): void {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true })
-    writeFileSync(join(folder, path), text)
-  }
-}
+export { writeFiles, type Files }
 
 /** The folder is removed when the test ends. */
 export function createProjectFolder(name: string, files: Files, defaults: Partial<Terminal> = {}) {

@@ -11,7 +11,8 @@ import { toReplacedVolume } from './updateFolder.ts'
 
 type Folder = Pick<UpdatedFolder, 'folder' | 'volume'>
 
-const about = ({ volume }: Folder) => ({ item: volume, kind: 'volume', place: null }) as const
+/** The volume's line in the stack file would not help. */
+const NO_PLACE = { item: null, place: null }
 const MAX_NAMED_FILES = 10
 
 /** @param isUnknown true if the files of the last deploy are not stored, so that either side may have changed */
@@ -22,7 +23,7 @@ export function conflict(mounted: Folder, all: FolderChanges['conflicts'], isUnk
   const names = formatList(paths, MAX_NAMED_FILES)
   const canReplace = all.some((each) => each.canReplace)
   return {
-    ...about(mounted),
+    ...NO_PLACE,
     severity: 'error',
     code: 'plan.fileConflict',
     message: isUnknown
@@ -36,7 +37,7 @@ export function conflict(mounted: Folder, all: FolderChanges['conflicts'], isUnk
 }
 
 export const replaced = (mounted: Folder, stack: string, paths: readonly string[]): PlanFinding => ({
-  ...about(mounted),
+  ...NO_PLACE,
   severity: 'note',
   code: 'plan.fileReplaced',
   message: `The app’s version of ${formatList(paths)} will be saved in the volume ${toReplacedVolume(stack, mounted.folder)}.`,
@@ -44,7 +45,7 @@ export const replaced = (mounted: Folder, stack: string, paths: readonly string[
 })
 
 export const notStored = (mounted: Folder): PlanFinding => ({
-  ...about(mounted),
+  ...NO_PLACE,
   severity: 'warning',
   code: 'plan.filesKept',
   message: `The volume ${mounted.volume} keeps its current files, because this version of ${mounted.folder} is not stored on the nodes.`,
@@ -63,7 +64,7 @@ export const findLeftVolumes = (live: Services, desired: Services): PlanFinding[
     .map(notStored)
 
 export const unreachable = (mounted: Folder, nodes: readonly SwarmNode[]): PlanFinding => ({
-  ...about(mounted),
+  ...NO_PLACE,
   severity: 'error',
   code: 'plan.volumeUnchecked',
   message: `The files of ${mounted.folder} cannot be updated, because ${formatList(nodes.map(({ hostname }) => hostname)) || `the node of ${mounted.volume}`} cannot be reached.`,
@@ -71,7 +72,7 @@ export const unreachable = (mounted: Folder, nodes: readonly SwarmNode[]): PlanF
 })
 
 export const unchecked = (mounted: Folder, reason: string, isUnchanged: boolean): PlanFinding => ({
-  ...about(mounted),
+  ...NO_PLACE,
   severity: isUnchanged ? 'warning' : 'error',
   code: 'plan.volumeUnchecked',
   message: `The volume ${mounted.volume} could not be compared with ${mounted.folder}. ${reason}`,

@@ -1,5 +1,6 @@
 // The shell scripts that compare, copy and update a folder's files on a node. They run with BusyBox or GNU tools.
 // Each script works in the folder that has the helper's mounts.
+import { Readable } from 'node:stream'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { z } from 'zod'
 import type { Manifest } from '../../../core/compose/folderManifest.ts'
@@ -8,6 +9,8 @@ import type { FolderChanges, FoundFiles } from './compareFolder.ts'
 
 /** The programs that the scripts need, besides those of every helper. */
 export const PROGRAMS = ['cat', 'cp', 'id', 'ls', 'mv', 'rmdir', 'tr', 'xargs']
+/** GNU tar would treat a backslash in a name as an escape. BusyBox tar cannot read the names from a file. */
+const PACK = 'TAR_OPTIONS=--no-unquote tar -cf - --no-recursion'
 const MAX_MANIFEST_BYTES = 64 * 1024 ** 2
 
 const quote = (path: string): string => quoteBytes(Buffer.from(`./${path}`).toString('latin1'))
@@ -120,7 +123,7 @@ export async function copyUnchanged(
 ): Promise<string[]> {
   const copy =
     from === 'volume'
-      ? `${printPaths([...manifest.keys()])} | tr '\\0' '\\n' | tar -cf - -C volume --no-recursion -T - | tar -xf - -C ${to}`
+      ? `${printPaths([...manifest.keys()])} | xargs -0 sh -c '${PACK} -C volume "$@" | tar -xf - -C ${to}' sh`
       : `cp -a ${from}/. ${to}`
   const text = `mkdir -p ${to}
 ${from === undefined ? '' : `[ -n "$(ls -A ${to})" ] || { ${copy}; } 2>/dev/null || :`}
@@ -146,10 +149,8 @@ find . -type f -print0 | xargs -0 -r md5sum`
 /** Yields a tar archive of files in the folder `from`. The receiver verifies it. */
 export const packFiles = (shell: VolumeShell, from: string, paths: readonly string[], signal: AbortSignal) =>
   shell.exec(
-    ['sh', '-c', `tar -cf - -C ${from} -T -`],
-    (async function* () {
-      yield Buffer.from(paths.map((path) => `./${path}\n`).join(''))
-    })(),
+    ['sh', '-c', `${PACK} -C ${from} "$@"`, 'sh', ...paths.map((path) => `./${path}`)],
+    Readable.from([]),
     signal,
   )
 
@@ -174,11 +175,8 @@ export async function saveManifest(
   manifest: Manifest,
   signal: AbortSignal,
 ): Promise<void> {
-  async function* input() {
-    yield encodeManifest(manifest)
-  }
   const text = `cd ${digest}; cat >manifest.new; chmod 644 manifest.new; mv manifest.new manifest`
-  await runScript(shell, { name: 'save', text, input: input() }, signal)
+  await runScript(shell, { name: 'save', text, input: Readable.from([encodeManifest(manifest)]) }, signal)
 }
 
 /**

@@ -3,7 +3,8 @@ import { chmodSync, cpSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { libraryFiles } from '../../../../testing/compose/siteProject.ts'
-import { createFolderSwarm } from '../../../../testing/stacks/folderSwarm.ts'
+import { needs } from '../../../../testing/platform/needs.ts'
+import { busybox, createFolderSwarm } from '../../../../testing/stacks/folderSwarm.ts'
 import { writeFiles } from '../../../../testing/stacks/projectFolder.ts'
 
 const compose = (keys = 'volumes: [./www:/site]') => ({
@@ -165,15 +166,6 @@ volumes: { cache: {} }`
     expect(swarm.read()).toEqual({ 'a.php': 'a2', 'c.php': 'c' })
   })
 
-  test('rolls back after a move, from the other node’s snapshot', async () => {
-    const swarm = await deploySite()
-    swarm.commit({ 'www/a.php': 'a2' })
-    await swarm.deploy()
-    swarm.moveToNode2()
-    expect((await swarm.deploy({ revision: 1 })).codes).toEqual([])
-    expect(swarm.read()).toEqual({ 'a.php': 'a1', 'b.php': 'b1' })
-  })
-
   test('without its snapshots, stays as it is in a rollback, and overwrites nothing unasked', async () => {
     const swarm = await deploySite()
     swarm.commit({ 'www/a.php': 'a2' })
@@ -243,4 +235,23 @@ describe('a folder with more files than a stack can have', { tags: ['git', 'linu
     const swarm = createFolderSwarm({ ...compose(), ...libraryFiles(500, 'x') })
     await expect(swarm.deploy({ mayReadFolder: false })).rejects.toMatchObject({ code: 'access.denied' })
   })
+})
+
+describe.each(['GNU', 'BusyBox'] as const)('with %s tools', { tags: ['git', 'linux'] }, (tools) => {
+  test(
+    'files cross the link once, and a rollback after a move gets them from the other node',
+    needs('BusyBox', tools === 'GNU' || busybox !== null),
+    async () => {
+      const first = { 'www/a.php': 'a1', 'www/b \\c.php': 'b1', 'www/large.jpg': 'x'.repeat(200_000) }
+      const swarm = createFolderSwarm({ ...compose(), ...first }, tools)
+      await swarm.deploy()
+      swarm.commit({ 'www/a.php': 'a2', 'www/b \\c.php': null, 'www/new/c.php': 'c' })
+      await swarm.deploy()
+      swarm.moveToNode2()
+      expect((await swarm.deploy({ revision: 1 })).codes).toEqual([])
+      expect(swarm.read()).toEqual({ 'a.php': 'a1', 'b \\c.php': 'b1', 'large.jpg': first['www/large.jpg'] })
+      // The first fill does not go through a helper's shell.
+      expect(swarm.state.sentBytes).toBeLessThan(50_000)
+    },
+  )
 })

@@ -37,6 +37,9 @@ export interface FolderUpdate extends Pick<HelperOptions, 'node' | 'volume' | 'i
   readonly isFilled: boolean
 }
 
+/** Their paths are a command's arguments. */
+const MAX_PACKED_FILES = 500
+
 export const toReplacedVolume = (stack: string, folder: string): string =>
   `${stack}_${nameFromPath(folder)}_replaced`
 
@@ -138,16 +141,27 @@ async function saveSnapshot(
     manifest,
     signal,
   )
-  const unpack = (archive: AsyncIterable<Uint8Array>) =>
-    scripts.unpackFiles(shell, { to, archive }, { manifest, paths }, signal)
+  const unpack = async (archive: AsyncIterable<Uint8Array>, sent: readonly string[]) => {
+    if (!(await scripts.unpackFiles(shell, { to, archive }, { manifest, paths: sent }, signal)))
+      throw 'open' in source
+        ? folderChangedError(folder)
+        : new AppError(
+            'host.commandFailed',
+            `This version of ${folder} could not be read on ${source.hostname}.`,
+            {
+              hint: 'Deploy its commit from the project’s folder or repository.',
+            },
+          )
+  }
   const mounts = { [digest]: toMount(toSnapshot(stack, folder, digest), true) }
-  const isComplete =
-    paths.length === 0 ||
-    ('open' in source
-      ? await source.open(signal, (read) => unpack(createTarStream(toTarEntries(manifest, paths, read))))
-      : await withHelper({ ...update, node: source, mounts }, signal, (other) =>
-          unpack(scripts.packFiles(other.shell, to, paths, signal)),
-        ))
-  if (!isComplete) throw folderChangedError(folder)
+  if (paths.length > 0)
+    await ('open' in source
+      ? source.open(signal, (read) => unpack(createTarStream(toTarEntries(manifest, paths, read)), paths))
+      : withHelper({ ...update, node: source, mounts }, signal, async (other) => {
+          for (let start = 0; start < paths.length; start += MAX_PACKED_FILES) {
+            const some = paths.slice(start, start + MAX_PACKED_FILES)
+            await unpack(scripts.packFiles(other.shell, to, some, signal), some)
+          }
+        }))
   await scripts.saveManifest(shell, digest, manifest, signal)
 }

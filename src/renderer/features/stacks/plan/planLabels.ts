@@ -38,7 +38,8 @@ export const changedFields = (item: PlanItem): readonly PlanField[] =>
 /** The line that describes an object, such as `restarts 6 tasks · image 1.2 → 1.3, ports`. */
 export function describeItem(item: PlanItem): string {
   const { verb, kind, tasks, restarts } = item
-  if (kind === 'volume') return verb === 'leave' ? formatVolumeSummary(item) : ''
+  if (kind === 'volume')
+    return verb === 'leave' ? formatVolumeSummary(item) : verb === 'update' ? item.note : ''
   const fields = changedFields(item)
   switch (verb) {
     case 'update':

@@ -64,7 +64,7 @@ export function adaptFolderUpdates(bind: RelativeBind, isKept: boolean): boolean
     context.propose({
       key: 'volumes',
       id,
-      effect: 'asked',
+      effect: isUndecided ? 'asked' : 'changed',
       title:
         problem ??
         (way === 'update'

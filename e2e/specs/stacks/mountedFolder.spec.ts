@@ -1,0 +1,73 @@
+// Deploys a folder of code and uploads without Git, and settles its questions in the window.
+import { chmodSync } from 'node:fs'
+import { join } from 'node:path'
+import { siteCompose, siteFiles } from '../../../src/testing/compose/siteProject.ts'
+import { expect, test } from '../../fixtures/cluster.ts'
+import { writeFiles } from '../../../src/testing/stacks/writeFiles.ts'
+import { StackScreen } from '../../pages/stackScreen.ts'
+
+const longTimeout = { timeout: 120_000 }
+
+test(
+  'a mounted folder gets updates after a choice, and a conflict has buttons',
+  { tag: '@lab' },
+  async ({ cluster, lab, swarmdeck }) => {
+    test.setTimeout(600_000)
+    const folder = join(swarmdeck.home, 'site')
+    const files = siteFiles('8080')
+    // The window takes a file with `deploy` for a stack file.
+    writeFiles(folder, { ...files, 'compose.yaml': siteCompose('8080').replace(/ *deploy:.*/, '') })
+    chmodSync(join(folder, 'www/cgi-bin/site'), 0o755)
+    const addresses = (['node1', 'node2', 'node3'] as const).map((node) => lab.address(node))
+    const request = (query = '') =>
+      Promise.any(
+        addresses.map(async (each) => (await fetch(`http://${each}:8080/cgi-bin/site?${query}`)).text()),
+      )
+    const screen = await cluster.open('deploy')
+    const { main, page } = screen
+    const stack = new StackScreen(screen)
+    const finding = (code: string) => main.locator(`[data-code="${code}"]`)
+    const expectDone = () => expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
+
+    await main.getByRole('textbox', { name: 'Search or paste' }).fill(folder)
+    await screen.button(/^Folder/).click()
+    await stack.plan()
+    await stack.deploy('site')
+    await expectDone()
+    await request('upload=cat.jpg')
+
+    writeFiles(folder, { 'www/index.html': 'index 1\n' })
+    await screen.goTo('stacks/site')
+    await main.getByRole('link', { name: 'Deploy', exact: true }).click()
+    await expect(finding('plan.volumeStale')).toHaveAttribute('data-severity', 'error', longTimeout)
+    await screen.button('Change choices').click()
+    await main.getByRole('combobox', { name: 'Method: The volume of ./www gets its files once' }).click()
+    await page.getByRole('option', { name: 'Update its tracked files in each deploy' }).click()
+    await stack.plan()
+    await expect(finding('plan.fileConflict')).toContainText('www/index.html', longTimeout)
+    await screen.button('Use the project’s version').click()
+    await expect(finding('plan.fileReplaced')).toBeVisible(longTimeout)
+    await stack.deploy('site')
+    await expectDone()
+    expect(await request()).toMatch(/index 1.*cat\.jpg/s)
+
+    writeFiles(folder, { 'www/index.html': 'index 2\n', 'www/new.html': 'new\n' })
+    await screen.goTo('stacks/site')
+    await main.getByRole('link', { name: 'Deploy', exact: true }).click()
+    await expect(main).toContainText('index.html and new.html will be updated', longTimeout)
+    await stack.deploy('site')
+    await expectDone()
+
+    await request('edit=index.html')
+    await screen.goTo('stacks/site/history')
+    await stack.revision(2).getByRole('link', { name: 'Roll back to 2…' }).click()
+    await expect(finding('plan.fileConflict')).toBeVisible(longTimeout)
+    await screen.button('Keep the volume’s version').click()
+    await expect(finding('plan.fileConflict')).toBeHidden(longTimeout)
+    await screen.button('Roll back to revision 2').click()
+    await expectDone()
+    const rolledBack = await request()
+    expect(rolledBack).toMatch(/edited by the app.*index 2.*cat\.jpg/s)
+    expect(rolledBack).not.toContain('new.html')
+  },
+)
