@@ -349,6 +349,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
           const stops = [
             stacks.sharedHistory.follow(id, feed),
             stacks.unfinishedDeploys.follow(id, feed),
+            stacks.followContainerFiles(id, feed),
             alwaysOn.follow(id, feed),
             demoRules.follow(id, feed),
             recorder.follow(feed, engine),

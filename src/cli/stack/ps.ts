@@ -3,10 +3,11 @@ import { isDatabasePort } from '../../shared/databases/databasePorts.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import { publishedPortUrl } from '../../shared/network/publishedPortUrl.ts'
 import { findRoutes } from '../../shared/network/siteCheckUrls.ts'
+import { findContainerFiles } from './findContainerFiles.ts'
 import { findServices, toShortName } from './findServices.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
-import { formatImages } from './status.ts'
+import { formatImages, formatReason } from './status.ts'
 import { formatTable } from './terminal.ts'
 
 /** Returns the exit code, which is 0 also if a service is down. */
@@ -59,5 +60,7 @@ export async function listServices(session: Session, report: Report): Promise<nu
       ? rows.map(([name = '']) => name)
       : formatTable([['SERVICE', 'STATE', 'NODE', 'VERSION', 'ADDRESS'], ...rows])),
   )
+  const files = options.namesOnly ? [] : await findContainerFiles(session, revisions, services)
+  terminal.err(...files.map((each) => `Warning: ${formatReason(each)}`))
   return 0
 }

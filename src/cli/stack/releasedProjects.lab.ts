@@ -5,8 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../e2e/lab/freshLab.ts'
-import type { AppError } from '../../shared/errors.ts'
-import { getPath, listOf, textOf } from '../../shared/util/json.ts'
 import {
   requestFromNodes,
   staticFiles,
@@ -32,12 +30,6 @@ describe.skipIf(!canStartLab || !hasRelease)('a project that version 0.3 deploye
     ...webFiles,
     'compose.yaml': `services:\n  ${webService.replace('${PORT}', String(port))}\n`,
   })
-  /** Runs the commands of the hints, as the user would. */
-  async function follow(hints: string) {
-    const commands = hints.match(/^\s*(docker (pause|cp|volume)|c=).*/gm) ?? []
-    expect(commands, hints).toHaveLength(6)
-    await sh(commands.join('\n'))
-  }
   async function expectNotes(port: number, code: string, notes: string) {
     expect(await request(port, 'version.txt')).toBe(code)
     expect(await request(port, 'cgi-bin/notes')).toBe(['hello', notes, notes].join('\n'))
@@ -59,7 +51,7 @@ describe.skipIf(!canStartLab || !hasRelease)('a project that version 0.3 deploye
     rmSync(released, { recursive: true, force: true })
   })
 
-  test('from a folder gets its mounts, once the user has saved the files', async () => {
+  test('from a folder gets its mounts, with the files from its container', async () => {
     const old = await importReleased<{ createProjectFolder: typeof createProjectFolder }>(
       'stacks/projectFolder.ts',
     )
@@ -71,11 +63,7 @@ describe.skipIf(!canStartLab || !hasRelease)('a project that version 0.3 deploye
 
     const project = createProjectFolder('notes', {}, terminal)
     writeNotesFiles(project.folder, { ...filesOn(8080), 'src/version.txt': 'code 1' })
-    const refused = await project.run('up')
-    expect(refused.code, refused.out + refused.err).toBe(1)
-    await expectNotes(8080, 'code 0', 'one')
-    await follow(refused.out + refused.err)
-    const accepted = await project.run('up --yes')
+    const accepted = await project.run('up')
     expect(accepted.code, accepted.out + accepted.err).toBe(0)
     await expectNotes(8080, 'code 1', 'one')
 
@@ -143,21 +131,9 @@ describe.skipIf(!canStartLab || !hasRelease)('a project that version 0.3 deploye
 
     const app = await connect(connectTestApp)
     onTestFinished(async () => void (await app.close()))
-    const deployNewest = (acceptDataLoss = false) =>
-      app.runToEnd({ kind: 'stack.deployNewest', stack, acceptDataLoss })
+    const deployNewest = () => app.runToEnd({ kind: 'stack.deployNewest', stack })
     repository.commit('Change the code', { 'src/version.txt': 'code 1' })
-    const refusal = await deployNewest().then(
-      ({ error }) => error,
-      (error: AppError) => error,
-    )
-    expect(refusal).toMatchObject({ code: 'data.atRisk' })
-    await expectNotes(8082, 'code 0', 'one')
-    await follow(
-      listOf(getPath(refusal, 'details', 'dataRisks'))
-        .map((risk) => textOf(getPath(risk, 'detail')))
-        .join('\n'),
-    )
-    const accepted = await deployNewest(true)
+    const accepted = await deployNewest()
     expect(accepted.state, formatOperation(accepted)).toBe('converged')
     await expectNotes(8082, 'code 1', 'one')
 

@@ -3,6 +3,7 @@ import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
+import { findContainerFiles } from './findContainerFiles.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
@@ -24,7 +25,9 @@ export async function showStatus(session: Session, report: Report): Promise<numb
     kind === 'quorumLost' ||
     ids.has(link?.id ?? '') ||
     (kind === 'deployIncomplete' && subject === stack)
-  const [reasons, ongoing] = [cluster.reasons.filter(isRelevant), cluster.ongoing.filter(isRelevant)]
+  const files = await findContainerFiles(session, revisions, services)
+  const reasons = [...cluster.reasons.filter(isRelevant), ...files]
+  const ongoing = cluster.ongoing.filter(isRelevant)
   const worst = reasons.find(({ severity }) => severity === 'critical') ?? reasons[0]
   const overall = stack === '' ? cluster.overall : (worst?.severity ?? 'healthy')
   report.health = { overall, reasons, ongoing }
@@ -82,5 +85,5 @@ export function formatImages(
   return `${running.map(format).join(', ')} (requested: ${format(requested)})`
 }
 
-const formatReason = ({ text, because, evidence, remedy }: HealthReason): string =>
+export const formatReason = ({ text, because, evidence, remedy }: HealthReason): string =>
   [text, because, evidence, remedy].filter(Boolean).join('\n  ')

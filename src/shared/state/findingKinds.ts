@@ -38,6 +38,11 @@ export const FINDING_KINDS = {
   mountMissing: { ongoing: 'idle', condition: 'a share or disk is not mounted' },
   dataLeft: { ongoing: 'idle', condition: 'a service runs without its data' },
   dataNotInVolume: { ongoing: 'idle', condition: 'a database’s data is not in its volume' },
+  containerFiles: {
+    ongoing: 'idle',
+    condition: null,
+    noAlert: 'Nothing is lost yet, and each change that would lose the files is refused.',
+  },
   updatePaused: { ongoing: 'idle', condition: 'a service update stopped' },
   deployIncomplete: {
     ongoing: 'busy',

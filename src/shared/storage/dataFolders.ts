@@ -1,3 +1,6 @@
+/** As a service's choice, it lists paths in the container. The choice with only this ID has the project's paths. */
+export const DATA_FOLDERS_CHOICE = 'dataFolders'
+
 const DATA_FOLDER =
   /^(?:uploads?|media|mediafiles|storage|data|instance|attachments|avatars|photos|pictures)$/i
 

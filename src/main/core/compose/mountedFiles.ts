@@ -35,8 +35,21 @@ export function readMountedFiles(
       (path !== '.' || (!compose.includes(file.path) && !file.path.endsWith('.env'))),
   )
   const tracked = inside.map((file) => file.path)
-  const listing = listings?.[path] ?? { tracked, untracked: [], skippedLinks: [], read: 'all' }
+  const listing = listings?.[path] ??
+    listFromParent(listings ?? {}, path) ?? { tracked, untracked: [], skippedLinks: [], read: 'all' }
   return { files: listing.read === 'none' ? [] : inside, listing }
+}
+
+/** The Compose files do not name a data folder below a left-out mount, so it may have no listing of its own. */
+function listFromParent(listings: Record<string, MountListing>, path: string): MountListing | undefined {
+  const [, parent] = Object.entries(listings).find(([folder]) => isAtOrBelow(path, folder)) ?? []
+  const tracked = parent?.tracked.filter((each) => isAtOrBelow(each, path)) ?? []
+  // Without the tracked files, the volume needs the image's files, which untracked ones would keep out.
+  const isUnread = parent?.read === 'none' && tracked.length > 0
+  const untracked = (isUnread ? [] : (parent?.untracked ?? [])).filter((each) => isAtOrBelow(each, path))
+  return parent && tracked.length + untracked.length > 0
+    ? { tracked, untracked, skippedLinks: [], read: parent.read }
+    : undefined
 }
 
 /** Returns the files with their paths in the folder. A single file keeps its name. */

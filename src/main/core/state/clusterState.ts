@@ -1,6 +1,6 @@
 // The live state of one cluster: an immutable snapshot that is replaced on each change.
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ClusterInfo } from '../../../shared/state/cluster.ts'
+import type { ClusterInfo, HealthReason } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
 import type { AdvertisedAddress, BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
@@ -70,6 +70,8 @@ export interface ClusterState {
   readonly outdatedBackups?: readonly string[] | undefined
   /** Undefined until the first check. */
   readonly unfinishedDeploys?: readonly UnfinishedDeploy[] | undefined
+  /** The services that have written files below a left-out mount. */
+  readonly containerFiles?: readonly HealthReason[]
 }
 
 /** A stack's last deploy, which is running or did not succeed. */

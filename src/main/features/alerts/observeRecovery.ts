@@ -126,6 +126,7 @@ export function observeRecovery(
     case 'engineBug':
     case 'addressGone':
     case 'hostAccess':
+    case 'containerFiles':
     case 'nodeDraining':
     case 'nodeCloned':
     case 'nodeLabels':

@@ -4,6 +4,7 @@ import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { AddressPool } from '../../../shared/network/fullNetworks.ts'
+import type { MountSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ProjectService, ProposedService } from '../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
@@ -71,8 +72,23 @@ export type Harm =
     }
   | { readonly kind: 'outage'; readonly code: ErrorCode }
 
+/** A copy of the files that a service's containers have below `target`, into a volume on one node. */
+export interface FileCopy {
+  readonly target: string
+  readonly mount: MountSpec
+  readonly nodeId: string
+  readonly image: string
+  /** The containers' own mounts below `target`, which are not copied. */
+  readonly nested: readonly string[]
+}
+
+/** A plan adds its copies to a project's services. */
+export type PlannedProjectService = ProjectService & { readonly copies?: readonly FileCopy[] }
+
 export interface Problem extends PlanFinding {
   readonly harm?: Harm | undefined
+  /** Set if the deploy must copy files from the service's containers. */
+  readonly copy?: FileCopy
   /** Set if a temporary placement constraint must keep the service on these nodes during its update. */
   readonly pin?: {
     readonly serviceId: string

@@ -9,22 +9,25 @@ import { sampleNode, sampleService, sampleState, sampleTask } from '../../../tes
 import { stub } from '../../../testing/stub.ts'
 import type { ProjectService, Proposal } from '../../core/actions/proposal.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import type { PlannedProjectService } from './check.ts'
 
 beforeAll(startFastClock)
 
 const CREATED_MS = 1_000_000
 const specOf = (Mounts: object[] = [], { Labels = {}, Configs = [] as object[], Replicas = 1 } = {}) => ({
-  Name: 'web',
-  Labels,
+  Name: 'shop_web',
+  Labels: { 'com.docker.stack.namespace': 'shop', ...Labels },
   Mode: { Replicated: { Replicas } },
   TaskTemplate: { ContainerSpec: { Image: 'web', Mounts, Configs } },
 })
 const volume = { Type: 'volume', Source: 'media', Target: '/app/media' }
-const getsVolume = { after: specOf([volume]) }
+/** The plan has no copy for it, as if the files came later. */
+const getsVolume = { after: specOf([volume]), copies: [] }
 const code = { leftOut: ['/app'] }
 const unknown = { leftOut: ['/'] }
 
-interface Scenario extends Partial<ProjectService> {
+interface Scenario extends Partial<PlannedProjectService> {
+  readonly hasTwoNodes?: boolean
   readonly isUnreachable?: boolean
   readonly delayMs?: number
   /** The path of a volume that the image declares. */
@@ -45,7 +48,16 @@ const SECONDS: Record<string, number> = { old: -5, start: 20, late: 90 }
  * at which a path was written. By default, that was an hour after the start.
  */
 async function check(files: readonly string[], scenario: Scenario) {
-  const { isUnreachable, delayMs = 0, anonymous, healthyAfter, stoppedBy, action, ...changes } = scenario
+  const {
+    hasTwoNodes,
+    isUnreachable,
+    delayMs = 0,
+    anonymous,
+    healthyAfter,
+    stoppedBy,
+    action,
+    ...changes
+  } = scenario
   const entries = files.map((line) => line.split(' '))
   const diff = [
     ...entries.map(([, path = '']) => ({ Path: posix.dirname(path), Kind: 0 })),
@@ -53,7 +65,7 @@ async function check(files: readonly string[], scenario: Scenario) {
   ]
   const service = {
     id: 's1',
-    name: 'web',
+    name: 'shop_web',
     before: specOf(),
     after: specOf(),
     restarts: true,
@@ -109,11 +121,11 @@ async function check(files: readonly string[], scenario: Scenario) {
     {
       engine: fake.engine,
       state: sampleState({
-        nodes: [node],
-        services: [sampleService({ id: 's1', name: 'web', stack: 'shop' })],
+        nodes: [node, ...(hasTwoNodes ? [sampleNode({ id: 'n2' })] : [])],
+        services: [sampleService({ id: 's1', name: 'shop_web', stack: 'shop' })],
         tasks: [sampleTask({ serviceId: 's1', nodeId: 'n1' })],
       }),
-      leftOutMounts: async () => new Map([['web', ['/app']]]),
+      leftOutMounts: async () => new Map([['shop_web', ['/app']]]),
       nodeHost: async () =>
         isUnreachable
           ? Promise.reject(new Error('no route'))
@@ -264,11 +276,31 @@ it('waits for the changes of a large image', async () => {
   ])
 })
 
-it('prints no command that would create a share’s volume without its options', async () => {
-  const VolumeOptions = { DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/media' } } }
-  const { problems } = await check(['A /app/media/a.png'], { after: specOf([{ ...volume, VolumeOptions }]) })
-  expect(problems[0]?.hint).toContain('docker cp c1:/app/media - >c1-app-media.tar')
-  expect(problems[0]?.hint).not.toContain('docker volume create')
+it('plans a copy into a new volume instead of a refusal', async () => {
+  const { problems } = await check(['A /app/media/a.png'], { after: specOf([volume]) })
+  expect(problems).toMatchObject([{ severity: 'note', copy: { target: '/app/media', nodeId: 'n1' } }])
+  expect(problems[0]?.harm).toBeUndefined()
+})
+
+it.each<[string, Scenario]>([
+  [
+    'a share',
+    { after: specOf([{ ...volume, VolumeOptions: { DriverConfig: { Options: { type: 'nfs' } } } }]) },
+  ],
+  ['a volume without a storage node', { after: specOf([volume]), hasTwoNodes: true }],
+  ['a volume that an edit adds', { after: specOf([volume]), action: (service) => ({ services: [service] }) }],
+])('plans no copy into %s', async (_, scenario) => {
+  expect((await check(['A /app/media/a.png'], scenario)).results).toEqual(['refuses plan.containerFiles'])
+})
+
+it.each([
+  [['A /app/public/uploads/1/a'], '--choose services.web.dataFolders=keep:/app/public/uploads '],
+  [['A /app/out', 'A /app/out/1/a.db'], 'keep:/app/out '],
+  [['A /app/public/a.jpg'], 'keep:/app/public '],
+  [['A /app/prisma/dev.db'], '/app/prisma/dev.db is beside the code'],
+  [['A /app/notes.txt'], '/app/notes.txt is beside the code'],
+])('names the remedy for %o', async (files, remedy) => {
+  expect((await check(files, code)).problems[0]?.hint).toContain(remedy)
 })
 
 it.each([

@@ -1,19 +1,40 @@
 // Protects the files that a project's task has written to its container, at a path where Compose mounts a folder.
 import { posix } from 'node:path'
-import { isDatabaseFile, withoutLogSuffix } from '../../../shared/databases/databaseFiles.ts'
+import { withoutLogSuffix } from '../../../shared/databases/databaseFiles.ts'
 import { listMarked } from '../../../shared/storage/classifyMount.ts'
+import { DATA_FOLDERS_CHOICE } from '../../../shared/storage/dataFolders.ts'
 import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { isSpecChange, type ProjectService, type ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import { nodeNames, readServices, replicaCount, summarizeSpec, toSpecChange } from '../services/index.ts'
-import { asDataLoss, warning, type Check, type Facts, type Problem } from './check.ts'
+import {
+  findEligibleNodes,
+  nodeNames,
+  readServices,
+  replicaCount,
+  summarizeSpec,
+  toSpecChange,
+} from '../services/index.ts'
+import {
+  asDataLoss,
+  warning,
+  type Facts,
+  type FileCopy,
+  type PlannedProjectService,
+  type Problem,
+} from './check.ts'
 import { findAnonymousData } from './findAnonymousData.ts'
-import { findWrittenFiles, listTaskContainers, type TaskContainer } from './findContainerFiles.ts'
+import {
+  findWrittenFiles,
+  listTaskContainers,
+  type TaskContainer,
+  type WrittenFile,
+} from './findContainerFiles.ts'
 
 export const CONTAINER_FILES_CODE = 'plan.containerFiles'
 /** With the containerd store, Docker compares the whole image with the container. */
@@ -21,36 +42,51 @@ const TIMEOUT_MS = 60_000
 /** Applies to the connection if an unreachable node is only a warning. */
 const SHORT_TIMEOUT_MS = 5000
 
-export const checkContainerFiles: Check = async (proposed, facts) => {
-  const found = [...facts.projectServices, ...(await findProjectServices(proposed, facts))].map(
-    async (service) => {
+type Context = Pick<
+  Facts,
+  'engine' | 'state' | 'nodes' | 'signal' | 'nodeHost' | 'projectServices' | 'removedIds' | 'leftOutMounts'
+>
+
+export async function checkContainerFiles(
+  proposed: readonly ProposedService[],
+  facts: Context,
+): Promise<Problem[]> {
+  const services = [...facts.projectServices, ...(await findProjectServices(proposed, facts))]
+  const results = await Promise.all(
+    services.map(async (service) => {
       const targets = listTargets(service)
       if (targets.length === 0 || !mayStopTasks(service, facts)) return []
       const tasks = (await listTaskContainers(facts.engine, service.id, facts.signal)).filter(
         (task) => stopsAll(service) || (task.isRunning && mustLeave(service, task.nodeId, facts)),
       )
-      const problems = (
-        await Promise.all(tasks.map((task) => checkTask(service, task, targets, facts)))
-      ).flat()
-      const mereWarning = problems.find(({ harm }) => harm === undefined)
-      return problems.filter((each) => each.harm !== undefined || each === mereWarning)
-    },
+      return Promise.all(tasks.map((task) => checkTask(service, task, targets, facts)))
+    }),
   )
-  return (await Promise.all(found)).flat()
+  const files = results.flat().flatMap((each) => (Array.isArray(each) ? each : []))
+  const unchecked = results.flatMap((each) =>
+    each.filter((result): result is Problem => !Array.isArray(result)).slice(0, 1),
+  )
+  const groups = Map.groupBy(files, ({ service, target }) => `${service.name} ${target}`).values()
+  return [...[...groups].flatMap((group) => describeFiles(group, files, facts)), ...unchecked]
+}
+
+interface FoundFile extends WrittenFile {
+  readonly service: PlannedProjectService
+  readonly task: TaskContainer
 }
 
 /** Swarm chooses which tasks a lower replica count stops. */
 const stopsAll = ({ restarts, before, after }: ProposedService): boolean =>
   restarts || (replicaCount(after) ?? 0) < (replicaCount(before ?? after) ?? 0)
 
-function mustLeave({ after }: ProposedService, nodeId: string, { nodes }: Facts): boolean {
+function mustLeave({ after }: ProposedService, nodeId: string, { nodes }: Context): boolean {
   const node = nodes.get(nodeId)
   return (
     !!node && (node.availability === 'drain' || !meetsConstraints(node, summarizeSpec(after).constraints))
   )
 }
 
-const mayStopTasks = (service: ProposedService, facts: Facts): boolean =>
+const mayStopTasks = (service: ProposedService, facts: Context): boolean =>
   stopsAll(service) ||
   [...facts.state.tasks.values()].some(
     ({ serviceId, nodeId }) => serviceId === service.id && mustLeave(service, nodeId ?? '', facts),
@@ -59,7 +95,7 @@ const mayStopTasks = (service: ProposedService, facts: Facts): boolean =>
 /** Finds the services with left-out mounts that an action other than a deploy changes, removes or evicts. */
 async function findProjectServices(
   proposed: readonly ProposedService[],
-  facts: Facts,
+  facts: Context,
 ): Promise<ProjectService[]> {
   const { state, nodes, removedIds, leftOutMounts, signal } = facts
   if (leftOutMounts === undefined) return []
@@ -119,8 +155,8 @@ async function checkTask(
   service: ProjectService,
   task: TaskContainer,
   targets: readonly string[],
-  facts: Facts,
-): Promise<Problem[]> {
+  facts: Context,
+): Promise<FoundFile[] | Problem> {
   const { name, after } = service
   if (!task.isRunning && facts.state.nodes.get(task.nodeId)?.state !== 'ready') return []
   const container = { id: task.containerId.slice(0, 12), node: nodeNames([task.nodeId], facts.nodes) }
@@ -147,9 +183,7 @@ async function checkTask(
         signal,
       ))
         files.push({ path: target, target: findTarget(target) ?? target, folder: target })
-    return [...Map.groupBy(files, ({ target }) => target)].map(([target, [file]]) =>
-      asDataLoss(describeFiles(service, container, target, file?.path ?? target)),
-    )
+    return files.map((file) => ({ ...file, service, task }))
   } catch {
     facts.signal.throwIfAborted()
     const problem = warning(
@@ -158,51 +192,82 @@ async function checkTask(
       `Swarmdeck could not check whether ${name} on ${container.node} has written files below ${formatList(targets)}. This change would delete such files.`,
       `To list them, run docker diff ${container.id} on ${container.node}. To let Swarmdeck check, add the node to ~/.ssh/known_hosts.`,
     )
-    return [mustCheck ? asDataLoss(problem) : problem]
+    return mustCheck ? asDataLoss(problem) : problem
   }
 }
 
-function describeFiles(
-  { name, before, after }: ProjectService,
-  { id, node }: { readonly id: string; readonly node: string },
-  target: string,
-  file: string,
-): Problem {
+/** A deploy can copy files into a plain volume on one node, if Swarm keeps the containers that it stops. */
+function planCopy(service: PlannedProjectService, target: string, facts: Context): FileCopy | undefined {
+  const { name, before, after, copies } = service
+  // The check before the deploy must not promise a copy that its plan lacks.
+  if (copies !== undefined) return copies.find((each) => each.target === target)
   const mount = findWritableMount(after, target)
-  const folder = posix.dirname(file) === '/' ? file : posix.dirname(file)
-  const path = target === '/' ? folder : target
-  const disposable = mount ? target : folder === target ? withoutLogSuffix(file) : folder
-  const archive = shellQuote(`${id}${path.replaceAll('/', '-')}.tar`)
-  const copyOut = `docker cp ${shellQuote(`${id}:${path}`)} - >${archive}`
-  const steps = [
-    `To keep the files, copy them out on ${node}:`,
-    // The pause keeps a database consistent with its log.
-    isDatabaseFile(file) ? `docker pause ${id}; ${copyOut}; docker unpause ${id}` : copyOut,
-  ]
-  const { Type, Source = '', VolumeOptions } = mount ?? {}
-  const { Name: driver, Options: options } = VolumeOptions?.DriverConfig ?? {}
-  if (mount === undefined) steps.push('Then change the project, so that they are stored in a named volume.')
-  else if (Type !== 'volume' || (driver || 'local') !== 'local' || Object.keys(options ?? {}).length > 0)
-    steps.push(`Then unpack the archive as root, and move its files to ${Source}.`)
-  else {
-    const labels = Object.entries(VolumeOptions?.Labels ?? {}).map((each) => `--label=${each.join('=')}`)
-    const create = shellLine(['docker', 'create', '-v', `${Source}:${target}`, imageOf(before), 'true'])
-    steps.push(
-      `Then copy them into the volume ${Source} (on its node, if it exists already):`,
-      shellLine(['docker', 'volume', 'create', ...labels, Source ?? '']),
-      `c=$(${create}) && docker cp - "$c":${shellQuote(posix.dirname(target))} <${archive} && docker rm -v "$c"`,
-    )
+  const [node, other] = findEligibleNodes(name, after, [...facts.nodes.values()])
+  const { Name: driver, Options } = mount?.VolumeOptions?.DriverConfig ?? {}
+  const isPlain =
+    mount?.Type === 'volume' && (driver || 'local') === 'local' && Object.keys(Options ?? {}).length === 0
+  const keepsContainers = ![0, 1, 2].includes(facts.state.info?.taskHistory ?? Infinity)
+  if (!isPlain || !node || other || !keepsContainers || !facts.projectServices.includes(service))
+    return undefined
+  return {
+    mount,
+    target,
+    image: imageOf(after),
+    nodeId: node.id,
+    nested: listMountPoints(before).filter((each) => isWithin(each, target)),
   }
-  return warning(
-    CONTAINER_FILES_CODE,
-    name,
-    `This change would delete the files that ${name} has written to ${path} in its container ${id} on ${node}${file === path ? '' : `, such as ${file}`}.`,
-    [
-      ...steps,
-      ...(mount
-        ? ['Then deploy and accept this risk right away, because later changes are not copied.']
-        : []),
-      `If they do not matter, add the service label swarmdeck.data.disposable=${disposable}.`,
-    ].join('\n'),
+}
+
+/** @param files one service's files below one target */
+function describeFiles(files: readonly FoundFile[], all: readonly FoundFile[], facts: Context): Problem[] {
+  const [first] = files
+  if (first === undefined) return []
+  const { service, target, path, task } = first
+  const { name, before, after } = service
+  const mount = findWritableMount(after, target)
+  const copy = planCopy(service, target, facts)
+  const report = (message: string, hint: string) => warning(CONTAINER_FILES_CODE, name, message, hint)
+  if (copy !== undefined) {
+    const toKey = (file: FoundFile) =>
+      `${findWritableMount(file.service.after, file.target)?.Source}/${posix.relative(file.target, file.path)}`
+    const twice = files.find((file) =>
+      all.some((each) => each.task !== file.task && toKey(each) === toKey(file)),
+    )
+    const note = report(
+      `${name} will be stopped while its files in ${target} are copied to ${mount?.Source}.`,
+      '',
+    )
+    const conflict = report(
+      `Several containers have their own ${twice?.path}, but ${name} can use only one.`,
+      'If you continue, the oldest container’s file keeps its name, and the others are saved beside it as from-ID.NAME.',
+    )
+    return [
+      ...(service.copies ? [] : [{ ...note, severity: 'note' as const, copy }]),
+      ...(twice ? [asDataLoss(conflict)] : []),
+    ]
+  }
+  const folders = [...new Set(files.flatMap(({ folder }) => folder ?? []))]
+  const loose = files.filter(({ folder }) => folder === null).map((each) => withoutLogSuffix(each.path))
+  const key = name.slice((before.Labels?.[STACK_LABEL] ?? '').length + 1)
+  const choice = shellQuote(`services.${key}.${DATA_FOLDERS_CHOICE}=keep:${folders.join(',')}`)
+  const hints = mount
+    ? [
+        `To have them copied, deploy the project with a local volume at ${target}, a storage node, and a task history of at least 3. You can move the volume to a share afterward.`,
+      ]
+    : [
+        folders.length > 0 &&
+          (target === '/'
+            ? `To keep them, mount a named volume at ${formatList(folders)} and deploy the project, which copies them.`
+            : `Deploy the project with --choose ${choice} to copy them into a volume. Or enter ${folders.join(',')} under “Folders to keep” in the stack editor.`),
+        loose.length > 0 &&
+          `${loose[0]} is beside the code, so it cannot have its own volume. Move it to a new folder in the container, such as ${posix.join(posix.dirname(loose[0] ?? ''), 'data')}, make the app use that path, and deploy again.`,
+      ]
+  const disposable = [...new Set(mount ? [target] : [...folders, ...loose])].slice(0, 5).join(',')
+  const problem = report(
+    `${name} has written files that are only in its ${task.isRunning ? '' : 'stopped '}container ${task.containerId.slice(0, 12)} on ${nodeNames([task.nodeId], facts.nodes)}, such as ${path}. They are lost with that container.`,
+    [...hints, `If they do not matter, add the service label swarmdeck.data.disposable=${disposable}.`]
+      .filter(Boolean)
+      .join(' '),
   )
+  return [asDataLoss(problem)]
 }

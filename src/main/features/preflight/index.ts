@@ -1,7 +1,8 @@
 // The checks that run before any service changes.
 export { getStorageFingerprint } from './assessDataLocation.ts'
-export type { PortBinding, PreflightContext, Problem } from './check.ts'
-export { CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
+export type { FileCopy, PlannedProjectService, PortBinding, PreflightContext, Problem } from './check.ts'
+export { checkContainerFiles, CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
+export { listTaskContainers, readChanges, type TaskContainer } from './findContainerFiles.ts'
 export { checkSshPorts } from './checkSshPorts.ts'
 export { assertNotStopped } from './checkStoppedStack.ts'
 export { findReplacedServers } from './databaseServer.ts'

@@ -22,6 +22,7 @@ import { keepAnonymousData } from './service/anonymousData.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
+import { addDataFolders } from './service/dataFolders.ts'
 import { recordEmptiedMounts } from './service/emptiedMounts.ts'
 import { moveFolderChoices } from './service/keptMount.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
@@ -155,6 +156,7 @@ function translateServices(top: RuleContext): void {
   for (const each of services) stack.listensOn[each.service ?? ''] = listContainerPorts(each)
   const possibleSetup = services.filter(mayBeSetupService)
   apply(expandMounts, adaptVolumesFrom, recordBinds)
+  addDataFolders(stack)
   moveFolderChoices(stack)
   separateNamedVolumes(stack)
   recordEmptiedMounts(stack)

@@ -65,6 +65,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'backups',
     'outdatedBackups',
     'unfinishedDeploys',
+    'containerFiles',
   ] as const
   if (Object.keys(fields).length === 0 && healthInputs.every((key) => before[key] === after[key])) return null
   const health =

@@ -25,6 +25,7 @@ export type CheckResults = Pick<
   | 'backups'
   | 'outdatedBackups'
   | 'unfinishedDeploys'
+  | 'containerFiles'
 >
 
 export class SnapshotStore {

@@ -59,6 +59,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...checkBackups(state),
     ...checkHostAccess(state),
     ...withDeployFindings(serviceFindings(state), state),
+    ...(state.containerFiles ?? []).filter(({ link }) => state.services.has(link?.id ?? '')),
     ...siteFindings(state).map(finding),
   ]
   const bySeverity = (wanted: Finding['severity']): HealthReason[] =>

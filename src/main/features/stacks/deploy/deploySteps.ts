@@ -13,6 +13,7 @@ import { orderSteps } from '../startOrder/orderSteps.ts'
 import { createMigrationWait } from '../startOrder/waitForMigrations.ts'
 import { applyObject, createNetwork } from './applyObjects.ts'
 import { confirmSpecs } from './confirmSpecs.ts'
+import { createContainerFileSteps } from './containerFileSteps.ts'
 import { describeOutcome, describeProgress, type DeployProgress } from './deployProgress.ts'
 import { withPruning } from './pruneLast.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
@@ -89,6 +90,7 @@ export function runDeploySteps(
 function listPhases(run: DeployRun, takeDown: readonly Step[]): Step[][] {
   const { pending, tools, order, requests } = run
   const { plan, networks, objects, folders = [], fills = [], folderUpdates = [] } = pending
+  const files = createContainerFileSteps(run)
   const unchangedPoller = watchUnchangedServices(pending.services, tools.caller?.ruleId !== undefined)
   return [
     ...folders.map((folder) => [
@@ -118,11 +120,15 @@ function listPhases(run: DeployRun, takeDown: readonly Step[]): Step[][] {
         (signal) => updateFolder(each, bindHelper(tools), signal),
       ),
     ),
+    ...files.copies,
     [
       ...order.unchanged.map((each) => order.inOrder(each.name, checkDependencyStep(run, each))),
       ...order.removedFirst.map((each) => order.inOrder(each.name, removeServiceStep(run, each))),
-      ...order.changed.map((each) => order.inOrder(each.name, applyServiceStep(run, each))),
+      ...order.changed.map((each) =>
+        order.inOrder(each.name, files.afterHold(each.name, applyServiceStep(run, each))),
+      ),
     ],
+    files.releases,
     order.pruned.map((each) => order.afterDependencies(removeServiceStep(run, each))),
     unchangedPoller === null ? [] : [checkUnchangedStep(run, unchangedPoller)],
   ]

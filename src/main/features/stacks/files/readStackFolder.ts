@@ -108,7 +108,11 @@ async function readSource(reader: StackFileReader, compose: string[], env: Stack
       choices: { [OVERRIDE_CHOICE]: { way } },
       env,
     })
-    for (const [path, which] of unread) await reader.readLargeFolder(path, which)
+    for (const [path, which] of unread) {
+      // The Compose files do not name a data folder below a left-out mount.
+      await reader.readOptional(path, 'mount')
+      await reader.readLargeFolder(path, which)
+    }
   }
   await reader.hashUnreadFolders()
   return toSource()

@@ -71,6 +71,7 @@ export async function checkChanges(
     folders,
     projectServices: projectServices.map((each) => ({
       ...each,
+      copies: preflight.problems.flatMap(({ item, copy }) => (item === each.name && copy) || []),
       hadFilesAtRisk: preflight.problems.some(
         ({ code, item, harm }) => code === CONTAINER_FILES_CODE && item === each.name && harm,
       ),
@@ -139,7 +140,10 @@ function listFindings(
       .map(markUnrelated)
       .filter(({ relocate }) => !relocate || !problems.some((each) => each.relocate?.name === relocate.name)),
     ...findings.movedTags,
-    ...findings.volumeFiles,
+    ...findings.volumeFiles.filter(
+      ({ severity, item }) =>
+        severity !== 'note' || !problems.some(({ copy }) => copy?.mount.Source === item),
+    ),
     ...checks.findOlderObjects(items, live, stack),
     // If the files already have the manual changes, the deploy reverts nothing.
     ...checks

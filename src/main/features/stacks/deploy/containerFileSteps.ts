@@ -1,0 +1,117 @@
+// Moves the files in a service's containers to its new volumes. Scaling down would delete the containers, so a
+// constraint that no node meets stops the tasks, from the copy until the service's update.
+import { AppError } from '../../../../shared/errors.ts'
+import { withPath } from '../../../../shared/util/json.ts'
+import { retryRequest } from '../../../core/actions/retryRequest.ts'
+import type { Step } from '../../../core/actions/steps.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { rawSpec } from '../../../core/state/read/rawService.ts'
+import { listTaskContainers, type PlannedProjectService, type TaskContainer } from '../../preflight/index.ts'
+import { updateServiceSpec } from '../../services/index.ts'
+import { constraintsOf, withConstraints } from '../../storage/index.ts'
+import { runsOnce } from '../startOrder/readStartOrder.ts'
+import { copyContainerFiles, type FileOrigins } from './copyContainerFiles.ts'
+import type { DeployRun } from './deploySteps.ts'
+
+const HOLD_CONSTRAINT = 'node.labels.swarmdeck.copying-files==true'
+const STOP_ALL = { Parallelism: 0, Order: 'stop-first', FailureAction: 'continue' }
+const STOP_TIMEOUT_MS = 10 * 60_000
+
+export function createContainerFileSteps({ pending, tools }: DeployRun) {
+  const planned: readonly PlannedProjectService[] = pending.projectServices ?? []
+  // A migration's container must not take the name of the app's database.
+  const services = planned
+    .filter(({ copies }) => copies?.length)
+    .toSorted((a, b) => Number(runsOnce(a.after)) - Number(runsOnce(b.after)))
+  const held = new Set<PlannedProjectService>()
+  const origins: FileOrigins = new Map()
+
+  const setHold = (
+    service: PlannedProjectService,
+    isHeld: boolean,
+    ...[context, stop]: Parameters<Step['run']>
+  ) =>
+    retryRequest(context, stop, async (engine, signal) => {
+      held.add(service)
+      const apply: Parameters<typeof updateServiceSpec>[2]['apply'] = ({ Spec }) => {
+        const own = constraintsOf(Spec).filter((each) => each !== HOLD_CONSTRAINT)
+        const spec = withConstraints(Spec, isHeld ? [...own, HOLD_CONSTRAINT] : own)
+        return rawSpec.parse(
+          withPath(spec, ['UpdateConfig'], isHeld ? STOP_ALL : service.before.UpdateConfig),
+        )
+      }
+      await updateServiceSpec(engine, service.id, { apply }, signal)
+      if (!isHeld) held.delete(service)
+    })
+
+  async function* copyFiles(
+    service: PlannedProjectService,
+    ...[context, stop]: Parameters<Step['run']>
+  ): ReturnType<Step['run']> {
+    const read = async () => listTaskContainers(await context.engine(stop), service.id, stop)
+    let renamedCount = 0
+    const copy = async (tasks: readonly TaskContainer[]) => {
+      for (const each of tasks.length > 0 ? (service.copies ?? []) : [])
+        renamedCount += await copyContainerFiles(each, tasks, { tools, origins }, stop)
+    }
+    // Each update can push the oldest stopped container out of Swarm's task history.
+    const first = await read()
+    const stopped = first.filter(({ isRunning }) => !isRunning)
+    await copy(stopped)
+    if (first.length > stopped.length) yield { detail: 'Stopping its tasks' }
+    // A killed deploy leaves its constraint, which the service's update then removes.
+    const isHeld = service.before.TaskTemplate?.Placement?.Constraints?.includes(HOLD_CONSTRAINT)
+    if (!isHeld && !runsOnce(service.before) && !(yield* setHold(service, true, context, stop)))
+      return { state: 'stopped' }
+    const last = await waitUntil({
+      read,
+      isDone: (tasks) => tasks.every(({ isRunning }) => !isRunning),
+      intervalMs: 500,
+      timeoutMs: STOP_TIMEOUT_MS,
+      timeoutError: () => new AppError('timeout', `The tasks of ${service.name} did not stop.`),
+      signal: stop,
+    })
+    yield { detail: 'Copying' }
+    const rest = new Map([...first, ...last].map((task) => [task.containerId, task]))
+    for (const { containerId } of stopped) rest.delete(containerId)
+    await copy([...rest.values()])
+    return {
+      state: 'done',
+      detail: renamedCount > 0 ? 'Files whose name was taken are saved as from-ID.NAME' : '',
+    }
+  }
+
+  const copyStep = (service: PlannedProjectService): Step => ({
+    title: `Copy the files of ${service.name} into its volume`,
+    abortsAllOnError: true,
+    async *run(context, stop) {
+      try {
+        return yield* copyFiles(service, context, stop)
+      } catch (error) {
+        if (stop.aborted) return { state: 'stopped' }
+        throw error
+      }
+    },
+  })
+
+  return {
+    copies: services.map((each) => [copyStep(each)]),
+    /** Restores the spec first, because Docker keeps it as the version to roll back to. */
+    afterHold: (name: string, step: Step): Step => ({
+      ...step,
+      async *run(context, stop) {
+        for (const each of held) if (each.name === name) yield* setHold(each, false, context, stop)
+        return yield* step.run(context, stop)
+      },
+    }),
+    releases: services.map((service): Step => ({
+      title: `Let ${service.name} run again`,
+      always: true,
+      async *run(context, stop) {
+        // The second update replaces the held spec as Docker's previous version.
+        for (const _ of held.has(service) ? [1, 2] : []) yield* setHold(service, false, context, stop)
+        return { state: 'done', detail: '' }
+      },
+    })),
+  }
+}
