@@ -1,6 +1,6 @@
 // Removes a stack, and asks first if that loses data.
 import { parseComposeRoot } from '../../main/features/stacks/index.ts'
-import { createFolderFinder } from '../../shared/compose/folderVolumes.ts'
+import { createFolderFinder, folderSnapshotLabel } from '../../shared/compose/folderVolumes.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { VolumeInventory } from '../../shared/model/data/volume.ts'
 import type { StackSource } from '../../shared/model/swarm/stack.ts'
@@ -87,6 +87,7 @@ async function findVolumes(session: Session, hasServices: boolean) {
     on.flatMap(({ nodeId: node, hostname, labels }) => {
       const isCreated = labels[STACK_LABEL] === stack
       if (!isCreated && services.every((each) => each.stack !== stack)) return []
+      if (folderSnapshotLabel in labels) return []
       const folder = findFolder(name, labels)
       if (folder !== undefined) {
         folders.push(`${name} on ${hostname} (${folder})`)

@@ -15,6 +15,9 @@ export const folderLabel = 'swarmdeck.folder'
 /** Marks a volume that is named after its files, and that no service writes to. Such a copy can be removed. */
 export const folderCopyLabel = 'swarmdeck.folder-copy'
 
+/** Marks a copy that has one version of a writable folder's tracked files. The next update compares with it. */
+export const folderSnapshotLabel = 'swarmdeck.folder-snapshot'
+
 /** The ID of the choice that turns the updates of a folder's volume on (`update`) or off (`keep`). */
 export const folderChoiceId = (folder: string): string => `folders.${folder}`
 

@@ -48,7 +48,7 @@ export function createFolderSwarm(
   onTestFinished(() => rmSync(root, { recursive: true, force: true }))
   const repository = new TestRepository(join(root, 'project'))
   repository.commit('Start', files)
-  const state = { node: 'node1', unreachable: '', helpers: 0, sentBytes: 0 }
+  const state = { node: 'node1', unreachable: '', isDown: false, helpers: 0, sentBytes: 0 }
   const labelsByPath = new Map<string, Readonly<Record<string, string>>>()
   const bin = join(root, 'bin')
   mkdirSync(bin)
@@ -115,7 +115,12 @@ export function createFolderSwarm(
       stub<PlanItem>({ name, note: '', verb: listVolumes(state.node).includes(name) ? 'leave' : 'create' }),
     )
     const nodes = ['node1', 'node2'].map((id) =>
-      sampleNode({ id, hostname: id, availability: id === state.node ? 'active' : 'drain' }),
+      sampleNode({
+        id,
+        hostname: id,
+        state: state.isDown ? 'down' : 'ready',
+        availability: id === state.node ? 'active' : 'drain',
+      }),
     )
     const found = nodes.flatMap(({ id }) => {
       const all = listVolumes(id).map((name) => {

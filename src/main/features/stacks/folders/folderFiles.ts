@@ -8,6 +8,7 @@ import type { TarEntry } from '../../../core/docker/tar.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
+import { isInsideFolder } from '../../../core/platform/paths.ts'
 import { hashFolder, readLocalFile, recentManifests } from '../files/largeFolder.ts'
 import { createMountLister, type MountedFile } from '../files/listMount.ts'
 
@@ -75,7 +76,9 @@ export async function openLargeFolder(
   const withFiles = <T>(each: AbortSignal, work: (files: readonly MountedFile[]) => Promise<T>) =>
     withProject(origin, each, async (project, root, index) => {
       const path = await resolveLinks(resolve(project, folder), index)
-      const contents = path === null ? null : await createMountLister(project, root, index, each)(path, which)
+      // The request names the folder, so it must not lead out of a clone.
+      const isAllowed = path !== null && isInsideFolder(root, path)
+      const contents = !isAllowed ? null : await createMountLister(project, root, index, each)(path, which)
       if (contents === null) throw folderChangedError(folder)
       return work([...contents.tracked, ...contents.untracked])
     })

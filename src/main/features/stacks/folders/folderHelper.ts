@@ -1,5 +1,10 @@
 // Runs a helper container that mounts a folder's volume and its copies on one node.
-import { folderCopyLabel, folderLabel } from '../../../../shared/compose/folderVolumes.ts'
+import {
+  folderCopyLabel,
+  folderLabel,
+  folderSnapshotLabel,
+} from '../../../../shared/compose/folderVolumes.ts'
+import { AppError } from '../../../../shared/errors.ts'
 import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -50,6 +55,7 @@ export const toSnapshot = (stack: string, folder: string, digest: string) => ({
     [folderLabel]: folder,
     [folderDigestLabel]: digest,
     [folderCopyLabel]: 'true',
+    [folderSnapshotLabel]: 'true',
   },
 })
 
@@ -69,6 +75,9 @@ export const bindHelper =
   (tools: HelperTools): WithHelper =>
   (options, signal, work) =>
     runHelper(options, tools, signal, work)
+
+export const refuseHelper: WithHelper = () =>
+  Promise.reject(new AppError('connection.readOnly', 'A read-only connection cannot start a container.'))
 
 async function runHelper<T>(
   { node, volume, images, mounts, isExclusive }: HelperOptions,

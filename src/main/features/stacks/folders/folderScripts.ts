@@ -208,7 +208,11 @@ write() {
 export async function applyChanges(
   shell: VolumeShell,
   { write, remove }: FolderChanges,
-  { digest, manifest }: { readonly digest: string; readonly manifest: Manifest },
+  {
+    digest,
+    manifest,
+    subpaths,
+  }: { readonly digest: string; readonly manifest: Manifest; readonly subpaths: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
   const text = [
@@ -217,6 +221,7 @@ export async function applyChanges(
     WRITE,
     ...remove.map((path) => `remove ${quote(path)}`),
     ...write.map((path) => `write ${quote(path)} ${manifest.get(path)?.isScript ? '0111' : '0'}`),
+    ...subpaths.map((path) => `[ -e ${quote(path)} ] || folder ${quote(path)}`),
   ].join('\n')
   if (write.length + remove.length > 0) await runScript(shell, { name: 'update', text }, signal)
 }

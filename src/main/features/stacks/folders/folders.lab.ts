@@ -59,6 +59,9 @@ CMD ["sleep", "1000"]`,
       'www/uploads/logo.png': 'logo',
     })
     await project.succeed('up')
+    await project.succeed('down -v --yes')
+    project.repository.commit('Change a file', { 'media/covers/a.png': 'changed' })
+    await project.succeed('up')
     project.repository.commit('Add a folder', { 'media/new/b.png': 'b', 'www/cache/.htaccess': 'deny' })
     await project.succeed('up')
     const writes = 'touch /media/covers/a.png /media/new/c.png /storage/app.db'

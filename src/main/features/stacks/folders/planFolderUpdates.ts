@@ -9,6 +9,7 @@ import type { FileChoices, PlanFinding } from '../../../../shared/model/swarm/st
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -48,8 +49,12 @@ export interface PlannedFolder {
   readonly updates?: readonly FolderUpdate[]
   /** Set if the deploy changes the volume's files. */
   readonly note?: string
+  readonly changed?: readonly string[]
   readonly finding?: PlanFinding
 }
+
+/** Docker hangs while a share is unreachable. */
+const COMPARE_TIMEOUT_MS = 3 * 60_000
 
 export const planFolderUpdates = (context: FolderContext): Promise<PlannedFolder[]> =>
   Promise.all(listUpdatedFolders(context.services).map((each) => planFolder(each, context)))
@@ -82,7 +87,7 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
   const unreachable = isShare && shareNode ? [] : eligible.filter((node) => !reachable.includes(node))
   const expected = isNew ? [digest] : listAppliedDigests(mounted, context, existing?.folderDigest)
   const isUnchanged = expected.every((each) => each === digest)
-  if (!isNew && !isUnchanged && (unreachable.length > 0 || (targets.length === 0 && existing)))
+  if (!isNew && !isUnchanged && (unreachable.length > 0 || targets.length === 0))
     return { volume, finding: findings.unreachable(mounted, unreachable) }
 
   const rules = toRules(mounted, context)
@@ -114,6 +119,7 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
   if (isUnchanged && !isForced && stored.size <= 1 && (stored.has(digest) || files === undefined))
     return { volume }
 
+  const limit = withTimeout(signal, COMPARE_TIMEOUT_MS)
   const manifests = new Map<string, Manifest>()
   const sources = new Map<string, SwarmNode>()
   // An image that is not built yet cannot run a helper.
@@ -123,10 +129,10 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
     const snapshots = digests.map((each) => [each, toMount(toSnapshot(stack, folder, each), true)] as const)
     const mounts = {
       ...Object.fromEntries(snapshots),
-      ...(targets.includes(node) && { volume: mounted.mount }),
+      ...(targets.includes(node) && { volume: { ...mounted.mount, ReadOnly: !isShare } }),
     }
-    return context.withHelper({ node, volume, images, mounts }, signal, async (helper) => {
-      for (const [each, manifest] of await readManifests(helper.shell, digests, signal)) {
+    return context.withHelper({ node, volume, images, mounts }, limit, async (helper) => {
+      for (const [each, manifest] of await readManifests(helper.shell, digests, limit)) {
         manifests.set(each, manifest)
         sources.set(each, node)
       }
@@ -151,7 +157,7 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
         // A deploy that left no snapshot has written no file.
         const applied = first ? [first, ...later.filter((each) => each !== null)] : null
         const update = toUpdate(node, { next, applied, kept: [...manifests.values()] }, source)
-        const { changes } = await compareVolume(helper, update, signal)
+        const { changes } = await compareVolume(helper, update, limit)
         all.push(changes)
         if (changes.write.length + changes.remove.length > 0 || !manifests.has(digest))
           updates.push({ ...update, replacesFiles: changes.replaced.length > 0 })
@@ -171,7 +177,8 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
       ...(list('write').length > 0 ? [`${formatList(list('write'))} will be updated`] : []),
       ...(list('remove').length > 0 ? [`${formatList(list('remove'))} will be deleted`] : []),
     ].join('; ')
-    return { volume, updates, ...(note && { note }), ...(finding && { finding }) }
+    const changed = [...list('write'), ...list('remove')]
+    return { volume, updates, changed, ...(note && { note }), ...(finding && { finding }) }
   } catch (error) {
     signal.throwIfAborted()
     return { volume, finding: findings.unchecked(mounted, errorMessage(error), isUnchanged) }

@@ -6,6 +6,8 @@ import { libraryFiles } from '../../../../testing/compose/siteProject.ts'
 import { needs } from '../../../../testing/platform/needs.ts'
 import { busybox, createFolderSwarm } from '../../../../testing/stacks/folderSwarm.ts'
 import { writeFiles } from '../../../../testing/stacks/projectFolder.ts'
+import { readRepository } from '../files/readRepository.ts'
+import { openLargeFolder } from './folderFiles.ts'
 
 const compose = (keys = 'volumes: [./www:/site]') => ({
   'compose.yaml': `services: { web: { image: php, ${keys} } }`,
@@ -177,6 +179,27 @@ volumes: { cache: {} }`
     expect(swarm.read()).toEqual({ 'a.php': 'a2', 'b.php': 'b1' })
   })
 
+  test('restarts a service that mounts a changed subfolder, and keeps that subfolder', async () => {
+    const text = `services:
+  web: { image: php, volumes: [./www:/site] }
+  worker: { image: php, volumes: [./www/uploads:/in] }`
+    const swarm = await deploySite({ 'compose.yaml': text, 'www/uploads/logo.png': 'logo' })
+    const listRestarted = async () =>
+      (await swarm.deploy()).services.flatMap(({ name, changes }) => (changes ? name : []))
+    swarm.commit({ 'www/a.php': 'a2' })
+    expect(await listRestarted()).toEqual(['shop_web'])
+    swarm.commit({ 'www/uploads/logo.png': null })
+    expect(await listRestarted()).toEqual(['shop_web', 'shop_worker'])
+    expect(existsSync(join(swarm.pathOf(), 'uploads'))).toBe(true)
+  })
+
+  test('is not reported as updated while its node is down', async () => {
+    const swarm = await deploySite()
+    Object.assign(swarm.state, { unreachable: 'node1', isDown: true })
+    swarm.commit({ 'www/a.php': 'a2' })
+    expect((await swarm.deploy()).codes).toEqual(['error plan.volumeUnchecked'])
+  })
+
   test('needs its node only if its files change', async () => {
     const swarm = await deploySite()
     swarm.state.unreachable = 'node1'
@@ -229,6 +252,21 @@ describe('a folder with more files than a stack can have', { tags: ['git', 'linu
     await swarm.deploy()
     expect(swarm.read()).toMatchObject({ 'a.php': 'a3' })
     expect(swarm.state.sentBytes).toBeLessThan(50_000)
+  })
+
+  test('is not read from outside of its commit', async () => {
+    const { repository } = createFolderSwarm({ ...compose(), ...libraryFiles(500, 'x') })
+    const [git, { signal }] = [{ env: process.env }, new AbortController()]
+    const { source } = await readRepository({ url: repository.url, ref: '', path: '' }, git, signal)
+    const outside = join(repository.url, 'www')
+    const listings = { ...source.listings, [outside]: source.listings?.['www'] ?? expect.fail() }
+    const open = async (folder: string) =>
+      (await openLargeFolder({ source: { ...source, listings }, git }, folder, 'tracked', signal))?.open(
+        signal,
+        async () => 'read',
+      )
+    expect(await open('www')).toBe('read')
+    await expect(open(outside)).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
   test('is read from this computer only for an admin', async () => {

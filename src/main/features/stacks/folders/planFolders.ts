@@ -1,5 +1,7 @@
 // Plans all work on a project's mounted folders: the first fill of their volumes, and their later updates.
 import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
 import { withPath } from '../../../../shared/util/json.ts'
 import type { PlanDeps, PlanOptions } from '../plan/createDeployPlan.ts'
 import type { ObservedSwarm } from '../plan/observeSwarm.ts'
@@ -11,7 +13,6 @@ import { findLeftVolumes } from './folderFindings.ts'
 import type { WithHelper } from './folderHelper.ts'
 import { planFolderUpdates } from './planFolderUpdates.ts'
 import { readProjectFolders } from './readProjectFolders.ts'
-import { listUpdatedFolders } from './updatedFolders.ts'
 
 /** @param volumes the volume items of the plan */
 export async function planFolders<Service extends ComparedService>(
@@ -28,16 +29,20 @@ export async function planFolders<Service extends ComparedService>(
   const context = { stack, services, live, nodes, nodeVolumes, history, folders, filled, choices }
   const planned = await planFolderUpdates({ ...context, withHelper, signal })
   const notes = new Map(planned.flatMap(({ volume, note }) => (note ? [[volume, note]] : [])))
-  const outdated = listUpdatedFolders(services).flatMap(({ volume, users }) =>
-    notes.has(volume) ? users : [],
-  )
+  const isOutdated = ({ spec }: Service) =>
+    listMounts(spec).some(({ Source, VolumeOptions }) =>
+      planned.some(
+        ({ volume, changed }) =>
+          volume === Source && changed?.some((path) => isAtOrBelow(path, VolumeOptions?.Subpath || '.')),
+      ),
+    )
   return {
     ...first,
     items: first.items.map((item): PlanItem => {
       const note = notes.get(item.name)
       return note === undefined ? item : { ...item, verb: 'update', note }
     }),
-    services: services.map((each) => (outdated.includes(each) ? withRestart(each) : each)),
+    services: services.map((each) => (isOutdated(each) ? withRestart(each) : each)),
     updates: planned.flatMap(({ updates = [] }) => updates),
     findings: [
       ...first.findings,
@@ -47,7 +52,7 @@ export async function planFolders<Service extends ComparedService>(
   }
 }
 
-/** After a failed deploy or a restore, a service has the right spec, but may have loaded other files. */
+/** A service's spec stays the same if it mounts only a subfolder, or after a failed deploy or a restore. */
 function withRestart<Service extends ComparedService>(service: Service): Service {
   const { spec, live, item } = service
   if (live === null || item.restarts || runsOnce(spec)) return service

@@ -1,5 +1,6 @@
 // Brings a folder's files to a node: as a read-only copy, or as an update of the volume that a service writes to.
 import { AppError } from '../../../../shared/errors.ts'
+import { folderLabel } from '../../../../shared/compose/folderVolumes.ts'
 import type { MountSpec } from '../../../../shared/services/dockerSpec.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
@@ -25,6 +26,7 @@ export interface FolderUpdate extends Pick<HelperOptions, 'node' | 'volume' | 'i
   readonly folder: string
   readonly digest: string
   readonly mount: MountSpec
+  readonly subpaths: readonly string[]
   readonly isShare: boolean
   readonly versions: FolderVersions
   readonly rules: FolderRules
@@ -100,7 +102,7 @@ export function updateFolder(
     ...(base && { [base]: toMount(toSnapshot(stack, folder, base), true) }),
     [digest]: toMount(toSnapshot(stack, folder, digest)),
     ...(update.replacesFiles && {
-      replaced: toMount({ name: replacedVolume, labels: { [STACK_LABEL]: stack } }),
+      replaced: toMount({ name: replacedVolume, labels: { [STACK_LABEL]: stack, [folderLabel]: folder } }),
     }),
   }
   const updating = withHelper({ ...update, mounts, isExclusive: true }, signal, async (helper) => {
@@ -119,7 +121,7 @@ export function updateFolder(
       )
     const subfolder = new Date().toISOString().replaceAll(/\.\d+|:/g, '')
     if (replaced.length > 0) await scripts.saveReplaced({ shell, reader: owner }, subfolder, replaced, signal)
-    await scripts.applyChanges(owner, changes, { digest, manifest: versions.next }, signal)
+    await scripts.applyChanges(owner, changes, { ...update, manifest: versions.next }, signal)
     const saved = replaced.length > 0 ? `. The replaced files are in ${replacedVolume}/${subfolder}` : ''
     return `${pluralize(write.length, 'file')} written, ${remove.length} deleted${saved}`
   })

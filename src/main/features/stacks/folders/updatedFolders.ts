@@ -11,6 +11,8 @@ export interface UpdatedFolder<Service = DesiredService> {
   readonly volume: string
   readonly mount: MountSpec
   readonly users: readonly Service[]
+  /** The subfolders that services mount. Docker does not create them. */
+  readonly subpaths: readonly string[]
   /** Whether another mount covers this path of the folder in every service. */
   readonly isHidden: (path: string) => boolean
 }
@@ -38,6 +40,9 @@ export function listUpdatedFolders<Service extends { readonly spec: ServiceSpec 
       volume,
       mount,
       users: all.map(({ service }) => service),
+      subpaths: services
+        .flatMap(({ spec }) => listMounts(spec))
+        .flatMap(({ Source, VolumeOptions }) => (Source === volume && VolumeOptions?.Subpath) || []),
       isHidden: (path: string) => all.every(({ isHidden }) => isHidden(path)),
     })),
   )

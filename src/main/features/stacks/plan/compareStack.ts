@@ -5,7 +5,7 @@ import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { compareLocalBuilds } from '../../services/index.ts'
 import { findComposeKey } from '../fileSync/findDeclaration.ts'
-import { bindHelper } from '../folders/folderHelper.ts'
+import { bindHelper, refuseHelper } from '../folders/folderHelper.ts'
 import { planFolders } from '../folders/planFolders.ts'
 import { findMovedTags } from '../revisions/revisionImages.ts'
 import { getDeployedDigests } from '../revisions/runningRevisions.ts'
@@ -72,7 +72,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
   const volumeFiles = await planFolders(
     { volumes: volumes.items, services },
     observed,
-    { ...deps, withHelper: bindHelper(deps) },
+    { ...deps, withHelper: options.connection?.readOnly ? refuseHelper : bindHelper(deps) },
     options,
   )
   const record = readProjectRecord(options.source)

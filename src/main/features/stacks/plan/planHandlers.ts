@@ -179,8 +179,13 @@ export function stackPlanHandlers({
     planRevision: (request, call) =>
       planRepeatably(
         async (signal) =>
-          (await planRevision(await getPlanContext(request.connectionId, signal), request, signal))
-            .pendingPlan,
+          (
+            await planRevision(
+              await getPlanContext(request.connectionId, signal),
+              { ...request, connection: clusters.connection(request.connectionId) },
+              signal,
+            )
+          ).pendingPlan,
         call.signal,
         request.unreviewed,
       ),

@@ -46,7 +46,7 @@ export interface PlanRequest extends DomainOptions {
   readonly secretBaseline?: SecretBaseline | undefined
   /** See the contract of `stacks.plan`. Requires `connection`. */
   readonly versionObjects?: boolean | undefined
-  readonly connection?: Pick<Connection, 'name' | 'readOnly'>
+  readonly connection?: Pick<Connection, 'name' | 'readOnly'> | undefined
   /** Whether the deploy may create missing host folders. */
   readonly createFolders?: boolean
   readonly prune: boolean

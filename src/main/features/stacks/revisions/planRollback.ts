@@ -10,7 +10,7 @@ import { recoverValues } from './recoverValues.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
-import type { PlanContext } from '../plan/planningPhases.ts'
+import type { PlanContext, PlanRequest } from '../plan/planningPhases.ts'
 
 export interface PlanRevisionOptions extends DomainOptions {
   readonly connectionId: string
@@ -27,6 +27,7 @@ export interface PlanRevisionOptions extends DomainOptions {
   /** If nobody reviews the plan, rotated secrets stay in use. */
   readonly unreviewed?: boolean | undefined
   readonly fileChoices?: FileChoices | undefined
+  readonly connection?: PlanRequest['connection']
 }
 
 /** Throws AppError `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
@@ -73,6 +74,7 @@ export async function planRevision(
     domains,
     email,
     fileChoices,
+    connection,
   }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
@@ -110,6 +112,7 @@ export async function planRevision(
         domains,
         email,
         fileChoices,
+        connection,
       },
       signal,
     )
