@@ -1,6 +1,6 @@
 // Writes files below a left-out mount with both image stores, and follows the printed remedies.
 import { execSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { createProjectFolder, labTerminal } from '../../../testing/stacks/projectFolder.ts'
@@ -45,14 +45,15 @@ describe.skipIf(!canStartLab)('files in a project’s container', { timeout: 400
   }, 600_000)
   afterAll(() => lab?.down())
 
-  function open(stack: string) {
-    const project = createProjectFolder(stack, FILES, labTerminal(lab, [1, 2]))
+  function open(stack: string, files = {}) {
+    const project = createProjectFolder(stack, { ...FILES, ...files }, labTerminal(lab, [1, 2]))
     execSync('git init -q && git add . && git -c user.name=a -c user.email=a@b commit -qm a', {
       cwd: project.folder,
     })
     const shell = async (node: string, script: string) => (await lab.exec(node, 'sh', '-ec', script)).trim()
     const container = `$(docker ps -qf name=${stack}_web | head -1)`
     return {
+      folder: project.folder,
       shell,
       container,
       inTask: (node: string, script: string) => shell(node, `docker exec ${container} sh -ec '${script}'`),
@@ -107,6 +108,19 @@ describe.skipIf(!canStartLab)('files in a project’s container', { timeout: 400
     await expect.poll(readProblems, { timeout: 60_000 }).toEqual([])
     expect(await run('status notes')).toMatchObject({ code: 0 })
     expect(await run('down')).toMatchObject({ code: 0 })
+  })
+
+  test('are in a volume from the start, if their folder is for data', async () => {
+    const code = Object.fromEntries([...Array(60).keys()].map((n) => [`src/${n}.py`, 'code']))
+    const data = { '.gitignore': 'uploads', 'uploads/local': 'local', 'storage/views/.gitkeep': '' }
+    const { run, inTask, folder } = open('fresh', { ...code, ...data })
+    const onNode1 = 'placement: { constraints: [node.hostname==node1] }'
+    expect(await run('up', compose(1, onNode1))).toEqual(QUIET)
+    await inTask('node1', 'echo cat >uploads/a; echo view >storage/views/a')
+
+    rmSync(`${folder}/uploads`, { recursive: true })
+    expect(await run('up', compose(2, onNode1))).toEqual(QUIET)
+    expect(await inTask('node1', 'echo $VERSION $(cat uploads/* storage/views/a)')).toBe('2 cat late view')
   })
 
   test('are reported after a crash, and the replicas’ files are merged', async () => {
