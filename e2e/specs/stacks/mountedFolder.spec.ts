@@ -1,4 +1,4 @@
-// Deploys a folder of code and uploads without Git, and settles its questions in the window.
+// Deploys folders of code and uploads, and settles their questions in the window.
 import { chmodSync } from 'node:fs'
 import { join } from 'node:path'
 import { siteCompose, siteFiles } from '../../../src/testing/compose/siteProject.ts'
@@ -69,5 +69,62 @@ test(
     const rolledBack = await request()
     expect(rolledBack).toMatch(/edited by the app.*index 2.*cat\.jpg/s)
     expect(rolledBack).not.toContain('new.html')
+  },
+)
+
+test(
+  'the files below a left-out mount move to a volume with one choice',
+  { tag: '@lab' },
+  async ({ cluster, lab, swarmdeck }) => {
+    test.setTimeout(600_000)
+    const folder = join(swarmdeck.home, 'notes')
+    const upload = 'busybox mkdir -p /app/uploads; echo cat >/app/uploads/cat.jpg'
+    writeFiles(folder, {
+      'compose.yaml':
+        "services: { web: { build: ., volumes: ['.:/app'], restart: always, stop_grace_period: 0s } }",
+      Dockerfile: 'FROM registry.lab:5000/web:1.0\nCOPY . /app\n',
+      'main.py': 'one',
+    })
+    const screen = await cluster.open('deploy')
+    const { main } = screen
+    const stack = new StackScreen(screen)
+    const inTask = async (script: string) => {
+      const outputs = (['node1', 'node2', 'node3'] as const).map((node) =>
+        lab.exec(
+          node,
+          'sh',
+          '-c',
+          'for id in $(docker ps -qf name=notes_web); do docker exec $id sh -c "$0"; done',
+          script,
+        ),
+      )
+      return (await Promise.all(outputs)).join('').trim()
+    }
+    await main.getByRole('textbox', { name: 'Search or paste' }).fill(folder)
+    await screen.button(/^Folder/).click()
+    await stack.plan()
+    await stack.deploy('notes')
+    await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
+    await inTask(upload)
+
+    await swarmdeck.restart()
+    const reopened = await cluster.open()
+    await expect(reopened.main).toContainText('/app/uploads/cat.jpg', longTimeout)
+    const plan = new StackScreen(reopened)
+    writeFiles(folder, { 'main.py': 'two' })
+    await reopened.goTo('stacks/notes')
+    await reopened.main.getByRole('link', { name: 'Deploy', exact: true }).click()
+    await expect(reopened.main.locator('[data-code="plan.containerFiles"]')).toContainText(
+      'Folders to keep',
+      longTimeout,
+    )
+    await reopened.button('Change choices').click()
+    await reopened.main.getByText('Automatic changes').click()
+    await reopened.main.getByRole('textbox', { name: /Folders to keep/ }).fill('/app/uploads')
+    await plan.plan()
+    await expect(reopened.region('Before you deploy')).toContainText('copied to notes_uploads', longTimeout)
+    await plan.deploy('notes')
+    await expect(plan.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
+    expect(await inTask('echo $(cat /app/uploads/cat.jpg /app/main.py)')).toBe('cat two')
   },
 )

@@ -258,7 +258,7 @@ function describeFiles(files: readonly FoundFile[], all: readonly FoundFile[], f
         folders.length > 0 &&
           (target === '/'
             ? `To keep them, mount a named volume at ${formatList(folders)} and deploy the project, which copies them.`
-            : `Deploy the project with --choose ${choice} to copy them into a volume. Or enter ${folders.join(',')} under “Folders to keep” in the stack editor.`),
+            : `Deploy the project with --choose ${choice} to copy them into a volume. Or choose “Change choices”, open “Automatic changes”, and enter ${folders.join(',')} under “Folders to keep”.`),
         loose.length > 0 &&
           `${loose[0]} is beside the code, so it cannot have its own volume. Move it to a new folder in the container, such as ${posix.join(posix.dirname(loose[0] ?? ''), 'data')}, make the app use that path, and deploy again.`,
       ]

@@ -31,7 +31,6 @@ export async function readUpload(client: Pick<Client, 'stacks'>, selection: Sele
       TOO_LARGE_HINT,
     )
     const source = { files: [...files], compose, env: {}, profiles: [], ...code }
-    if (untracked.length === 0) return source
     const { needed, listings } = await client.stacks.listUploadNeeds({ source, untracked })
     if (needed.length === 0) return { ...source, listings }
     for (const path of needed) wanted.add(path)

@@ -84,7 +84,13 @@ const resolveChoices = [
 
 const isProminent = ({ severity, code }: PlanFinding): boolean =>
   severity !== 'note' ||
-  ['plan.imagesKept', 'plan.projectReplaced', 'plan.domain', 'plan.fileReplaced'].includes(code)
+  [
+    'plan.imagesKept',
+    'plan.projectReplaced',
+    'plan.domain',
+    'plan.fileReplaced',
+    'plan.containerFiles',
+  ].includes(code)
 
 export function PlanStep(props: PlanStepProps) {
   const { connectionId, stack, planned, renderHead, onShow, onSource, onCancel, onAccepted } = props
