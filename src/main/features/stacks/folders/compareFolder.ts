@@ -52,13 +52,18 @@ export function compareFolder(
   const outdated = [...found.keys()].filter(
     (path) => next.has(path) && ![next, ...(applied ?? [])].some((each) => has(each, path)),
   )
-  const bases = [...(applied ?? []), ...kept.filter((each) => outdated.some((path) => has(each, path)))]
+  const restored = kept.filter((each) => outdated.some((path) => has(each, path)))
+  const bases = [...(applied ?? []), ...restored]
   const changes: FolderChanges = { write: [], remove: [], replaced: [], conflicts: [] }
   const blocked: string[] = []
   for (const path of listCandidates(versions, rules)) {
     const [wanted, state, choice] = [next.get(path), found.get(path), rules.choiceFor(path)]
     const differing = bases.filter((each) => each.get(path)?.hash !== wanted?.hash)
     const isChanged = applied === null || differing.length > 0
+    // Several versions can match a restored volume, and an older one must not reopen a settled conflict.
+    const isCertain =
+      (applied?.some((each) => differing.includes(each)) ?? true) ||
+      restored.every((each) => differing.includes(each))
     const apply = () => changes[wanted ? 'write' : 'remove'].push(path)
     if (!isChanged && !(choice === 'replace' && wanted)) continue
     if (has(next, path)) {
@@ -71,7 +76,7 @@ export function compareFolder(
     else if (choice === 'replace') {
       apply()
       if (state !== undefined) changes.replaced.push(path)
-    } else if (choice === undefined) changes.conflicts.push({ path, canReplace: true })
+    } else if (choice === undefined && isCertain) changes.conflicts.push({ path, canReplace: true })
   }
   // The project can turn a file into a folder, or a folder into a file.
   for (const path of blocked)

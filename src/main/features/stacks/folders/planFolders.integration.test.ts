@@ -158,6 +158,9 @@ volumes: { cache: {} }`
 
   test('gets the current files again after a restore', async () => {
     const swarm = await deploySite()
+    swarm.write({ 'config.php': 'app' })
+    swarm.commit({ 'www/config.php': 'sample' })
+    await swarm.deploy({ fileChoices: { www: 'keep' } })
     const backup = join(swarm.pathOf(), '../../backup')
     cpSync(swarm.pathOf(), backup, { recursive: true })
     swarm.commit({ 'www/a.php': 'a2', 'www/b.php': null, 'www/c.php': 'c' })
@@ -165,7 +168,7 @@ volumes: { cache: {} }`
     rmSync(swarm.pathOf(), { recursive: true })
     cpSync(backup, swarm.pathOf(), { recursive: true })
     await swarm.deploy()
-    expect(swarm.read()).toEqual({ 'a.php': 'a2', 'c.php': 'c' })
+    expect(swarm.read()).toEqual({ 'a.php': 'a2', 'c.php': 'c', 'config.php': 'app' })
   })
 
   test('without its snapshots, stays as it is in a rollback, and overwrites nothing unasked', async () => {
