@@ -1,6 +1,8 @@
 // Finds the volumes that hold a project's mounted folders. Compose never deletes such a folder.
 import type { StackSource } from '../model/swarm/stack.ts'
 import type { ServiceSpec } from '../services/dockerSpec.ts'
+import { listMounts } from '../services/serviceSettings.ts'
+import { cleanPath } from '../storage/hostPaths.ts'
 import { getPath, listOf, textOf } from '../util/json.ts'
 import { YamlFile } from '../yaml/yamlFile.ts'
 import { plainOf } from '../yaml/yamlNodes.ts'
@@ -34,11 +36,14 @@ export interface FolderVersion {
 export const toFilesLabel = ({ folder, digest, target }: FolderVersion) =>
   [FILES_LABEL_PREFIX + folder, `${digest} ${target}`] as const
 
-export const listFolderVersions = (spec: ServiceSpec | undefined): FolderVersion[] =>
-  Object.entries(spec?.TaskTemplate?.ContainerSpec?.Labels ?? {}).flatMap(([name, value]) => {
+export const listFolderVersions = (spec: ServiceSpec): Array<FolderVersion & { readonly volume: string }> =>
+  Object.entries(spec.TaskTemplate?.ContainerSpec?.Labels ?? {}).flatMap(([name, value]) => {
     const [, digest, target = ''] = /^([0-9a-f]{8}) (\/.*)$/.exec(value) ?? []
-    return name.startsWith(FILES_LABEL_PREFIX) && digest !== undefined
-      ? { folder: name.slice(FILES_LABEL_PREFIX.length), digest, target }
+    const volume = listMounts(spec).find(
+      ({ Type, Target }) => Type === 'volume' && cleanPath(Target ?? '') === cleanPath(target),
+    )?.Source
+    return name.startsWith(FILES_LABEL_PREFIX) && digest && volume
+      ? { folder: name.slice(FILES_LABEL_PREFIX.length), digest, target: cleanPath(target), volume }
       : []
   })
 

@@ -1,3 +1,4 @@
+import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
@@ -116,6 +117,15 @@ export async function previewRestore(
       ? []
       : [consequence('warn', `Restart ${formatList(readers)} afterward to load the restored data.`)]),
   ]
+  const specs = await Promise.all(
+    users.map(async (service) => ({
+      service,
+      spec: (await readService(context.engine, service.id, signal)).Spec,
+    })),
+  )
+  const [code] = specs
+    .flatMap(({ spec }) => listFolderVersions(spec))
+    .filter((each) => each.volume === (from ?? volume))
   await tools.preflight(await proposeRestore(plan, context), context)
   const body: PreviewBody = {
     subject: backup.name,
@@ -131,6 +141,15 @@ export async function previewRestore(
       ),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
+      ...(code === undefined
+        ? []
+        : [
+            consequence(
+              'warn',
+              `The backup also has the project’s files in ${code.folder}, which may be outdated.`,
+              'To get the current files, deploy the project afterward.',
+            ),
+          ]),
       ...checkRestoreSpace(plan, tools),
     ],
     confirm: !isInPlace
@@ -143,12 +162,10 @@ export async function previewRestore(
     note: null,
   }
   if (isInPlace) return body
-  const changes = await Promise.all(
-    users.map(async (service) => {
-      const { Spec } = await readService(context.engine, service.id, signal)
-      return { id: service.id, specs: [Spec, movedSpec(Spec, toVolumeMove(plan, service, state))] as const }
-    }),
-  )
+  const changes = specs.map(({ service, spec }) => ({
+    id: service.id,
+    specs: [spec, movedSpec(spec, toVolumeMove(plan, service, state))] as const,
+  }))
   return withStackFiles(body, context, action.stackFile, changes, staleStackFileWarning)
 }
 

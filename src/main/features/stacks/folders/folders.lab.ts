@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { openDestination } from '../../../../testing/backups/labDestination.ts'
 import { requestFromNodes } from '../../../../testing/compose/notesProject.ts'
 import { libraryFiles, siteFiles } from '../../../../testing/compose/siteProject.ts'
 import { connectTestApp, formatOperation } from '../../../../testing/lab/labApp.ts'
@@ -127,6 +128,38 @@ CMD ["sleep", "1000"]`,
     expect(rolledBack.code, rolledBack.out + rolledBack.err).toBe(0)
     expect(await request(8081)).toMatch(/index 1.*cat\.jpg/s)
     await expect.poll(isLive).toMatchObject([{ number: 4 }])
+  })
+
+  test('get the current files after a restore into a new volume', async () => {
+    const project = createProject('restored', siteFiles('8082'))
+    await project.succeed('up')
+    await request(8082, 'upload=cat.jpg')
+    const app = await connectTestApp(
+      () => lab.ssh('node1'),
+      () => [],
+    )
+    const storage = await openDestination('disk')
+    onTestFinished(async () => void (await Promise.all([app.close(), storage.close()])))
+    await storage.addTo(app)
+    await app.runToEnd({ kind: 'backup.create', sources: [], stack: 'restored', destination: 'disk' })
+    project.repository.commit('Change the page', { 'www/index.html': 'index 1\n' })
+    await project.succeed('up')
+    const restore = {
+      kind: 'backup.restore',
+      destination: 'disk',
+      copy: (await storage.listBackups('restored_www')).at(-1)?.path ?? '',
+      name: 'restored_www',
+      into: { kind: 'newVolume', volume: 'restored_www_2', node: 'node1', move: true },
+    } as const
+    expect(JSON.stringify((await app.preview(restore)).consequences)).toContain(
+      'deploy the project afterward',
+    )
+    expect(await app.runToEnd(restore, 200_000)).toMatchObject({ state: 'converged' })
+    expect(await request(8082)).toContain('index 0')
+    expect(await project.succeed('up')).toContain('restored_www_2')
+    expect(await request(8082)).toMatch(/index 1.*cat\.jpg/s)
+    expect(await sh('docker volume ls -qf name=restored_www_files')).not.toBe('')
+    expect(await storage.listFiles()).not.toContainEqual(expect.stringContaining('_files_'))
   })
 
   test.skipIf(!hasRelease)(

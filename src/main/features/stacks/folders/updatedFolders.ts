@@ -21,16 +21,15 @@ export function listUpdatedFolders<Service extends { readonly spec: ServiceSpec 
   services: readonly Service[],
 ): Array<UpdatedFolder<Service>> {
   const uses = services.flatMap((service) =>
-    listFolderVersions(service.spec).flatMap(({ target: written, ...version }) => {
-      const target = cleanPath(written)
+    listFolderVersions(service.spec).flatMap(({ target, ...version }) => {
       const mounts = listMounts(service.spec).map((each) => ({
         ...each,
         Target: cleanPath(each.Target ?? ''),
       }))
-      const mount = mounts.find(({ Type, Target }) => Type === 'volume' && Target === target)
+      const mount = mounts.find(({ Target }) => Target === target)
       const nested = mounts.filter(({ Target }) => Target !== target && isWithin(Target, target))
       const isHidden = (path: string) => nested.some(({ Target }) => isWithin(`${target}/${path}`, Target))
-      return mount?.Source ? { ...version, volume: mount.Source, mount, service, isHidden } : []
+      return mount ? { ...version, mount, service, isHidden } : []
     }),
   )
   return [...Map.groupBy(uses, ({ volume }) => volume).values()].flatMap((all) =>
