@@ -92,7 +92,10 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
 
   const rules = toRules(mounted, context)
   const wanted = users.map(({ spec }) => imageOf(spec))
-  const running = users.flatMap(({ live }) => (live ? imageOf(live.spec) : []))
+  // The node has these images already, also after the stack was removed.
+  const running = users.flatMap(({ name, live }) =>
+    live ? imageOf(live.spec) : (context.history[0]?.document.images[name] ?? []),
+  )
   const toUpdate = (node: SwarmNode, versions: FolderVersions, source: FolderUpdate['source']) => ({
     ...mounted,
     stack,
