@@ -18,6 +18,7 @@ import {
   findOwner,
   MOVE_HELPER_PREFIX,
   openVolumeShell,
+  prestartScripts,
   removeScratch,
   scratchLabels,
   type RunInFolder,
@@ -37,6 +38,8 @@ export interface HelperOptions {
   readonly mounts: Readonly<Record<string, MountSpec>>
   /** If true, the helper replaces that of an interrupted deploy, whose script may still be running. */
   readonly isExclusive?: boolean
+  /** The names of the scripts that will probably run. Starting them together saves round trips. */
+  readonly scripts?: readonly string[]
 }
 
 export interface Helper {
@@ -80,7 +83,7 @@ export const refuseHelper: WithHelper = () =>
   Promise.reject(new AppError('connection.readOnly', 'A read-only connection cannot start a container.'))
 
 async function runHelper<T>(
-  { node, volume, images, mounts, isExclusive }: HelperOptions,
+  { node, volume, images, mounts, isExclusive, scripts = [] }: HelperOptions,
   { nodeHost, logins }: HelperTools,
   signal: AbortSignal,
   work: (helper: Helper) => Promise<T>,
@@ -125,7 +128,7 @@ async function runHelper<T>(
       const user = owner.startsWith('0:') ? '65534:65534' : owner
       return { ...shell, exec: (command, input, each) => shell.exec(command, input, each, user) }
     }
-    return await work({ shell, asShareOwner })
+    return await work({ shell: prestartScripts(shell, scripts), asShareOwner })
   } finally {
     await removeScratch(host, name)
   }

@@ -138,7 +138,7 @@ find . -type f -print0 | xargs -0 -r md5sum`
   for (const [, escape, hash, name = ''] of output.matchAll(/^(\\?)([0-9a-f]{32}) {2}\.\/(.*)$/gm)) {
     const path = escape ? name.replaceAll('\\\\', '\\') : name
     if (manifest.get(path)?.hash === hash) present.add(path)
-    else others.push(path)
+    else if (!manifest.has(path)) others.push(path)
   }
   const removals = others.map((path) => `remove ${quote(path)}`)
   if (others.length > 0)

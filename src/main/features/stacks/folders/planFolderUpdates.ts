@@ -134,13 +134,17 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
       ...Object.fromEntries(snapshots),
       ...(targets.includes(node) && { volume: { ...mounted.mount, ReadOnly: !isShare } }),
     }
-    return context.withHelper({ node, volume, images, mounts }, limit, async (helper) => {
-      for (const [each, manifest] of await readManifests(helper.shell, digests, limit)) {
-        manifests.set(each, manifest)
-        sources.set(each, node)
-      }
-      return work(helper)
-    })
+    return context.withHelper(
+      { node, volume, images, mounts, scripts: ['manifests', 'compare'] },
+      limit,
+      async (helper) => {
+        for (const [each, manifest] of await readManifests(helper.shell, digests, limit)) {
+          manifests.set(each, manifest)
+          sources.set(each, node)
+        }
+        return work(helper)
+      },
+    )
   }
   try {
     // After a move, the earlier snapshots are on another node.

@@ -39,6 +39,7 @@ export interface FolderUpdate extends Pick<HelperOptions, 'node' | 'volume' | 'i
   readonly isFilled: boolean
 }
 
+const UPDATE_SCRIPTS = ['reuse', 'unpack', 'save', 'compare', 'update']
 /** Their paths are a command's arguments. */
 const MAX_PACKED_FILES = 500
 
@@ -105,26 +106,31 @@ export function updateFolder(
       replaced: toMount({ name: replacedVolume, labels: { [STACK_LABEL]: stack, [folderLabel]: folder } }),
     }),
   }
-  const updating = withHelper({ ...update, mounts, isExclusive: true }, signal, async (helper) => {
-    const { shell } = helper
-    await saveSnapshot(shell, update, withHelper, signal)
-    if (update.isFilled) return ''
-    // The app has kept running since the plan.
-    const { owner, changes } = await compareVolume(helper, update, signal)
-    const { write, remove, replaced, conflicts } = changes
-    const unplanned = [...conflicts.map(({ path }) => path), ...(update.replacesFiles ? [] : replaced)]
-    if (unplanned.length > 0)
-      throw new AppError(
-        'engine.conflict',
-        `${formatList(unplanned)} changed in both ${folder} and ${volume}, so no file was updated.`,
-        { hint: 'Deploy again, and choose a version in the plan.' },
-      )
-    const subfolder = new Date().toISOString().replaceAll(/\.\d+|:/g, '')
-    if (replaced.length > 0) await scripts.saveReplaced({ shell, reader: owner }, subfolder, replaced, signal)
-    await scripts.applyChanges(owner, changes, { ...update, manifest: versions.next }, signal)
-    const saved = replaced.length > 0 ? `. The replaced files are in ${replacedVolume}/${subfolder}` : ''
-    return `${pluralize(write.length, 'file')} written, ${remove.length} deleted${saved}`
-  })
+  const updating = withHelper(
+    { ...update, mounts, isExclusive: true, scripts: UPDATE_SCRIPTS },
+    signal,
+    async (helper) => {
+      const { shell } = helper
+      await saveSnapshot(shell, update, withHelper, signal)
+      if (update.isFilled) return ''
+      // The app has kept running since the plan.
+      const { owner, changes } = await compareVolume(helper, update, signal)
+      const { write, remove, replaced, conflicts } = changes
+      const unplanned = [...conflicts.map(({ path }) => path), ...(update.replacesFiles ? [] : replaced)]
+      if (unplanned.length > 0)
+        throw new AppError(
+          'engine.conflict',
+          `${formatList(unplanned)} changed in both ${folder} and ${volume}, so no file was updated.`,
+          { hint: 'Deploy again, and choose a version in the plan.' },
+        )
+      const subfolder = new Date().toISOString().replaceAll(/\.\d+|:/g, '')
+      if (replaced.length > 0)
+        await scripts.saveReplaced({ shell, reader: owner }, subfolder, replaced, signal)
+      await scripts.applyChanges(owner, changes, { ...update, manifest: versions.next }, signal)
+      const saved = replaced.length > 0 ? `. The replaced files are in ${replacedVolume}/${subfolder}` : ''
+      return `${pluralize(write.length, 'file')} written, ${remove.length} deleted${saved}`
+    },
+  )
   return update.isFilled ? updating.catch(ifNoHelper('')) : updating
 }
 
