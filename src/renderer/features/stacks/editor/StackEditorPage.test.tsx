@@ -52,7 +52,13 @@ const leaveUnchanged = ({ source: files }: { source: unknown }) => ({
 
 const renderEditor = (to: string, answers: FakeHandlers = {}) =>
   renderCluster(<EditorRoutes to={to} />, {
-    answers: { ...drafts.answers, 'stacks.check': () => check(), 'stacks.adapt': leaveUnchanged, ...answers },
+    answers: {
+      ...drafts.answers,
+      'stacks.check': () => check(),
+      'stacks.adapt': leaveUnchanged,
+      'stacks.listUploadNeeds': () => ({ needed: [] }),
+      ...answers,
+    },
   })
 
 const deployed: FakeHandlers = {
