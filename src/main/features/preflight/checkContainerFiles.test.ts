@@ -169,7 +169,7 @@ it.each<[string, string[], Scenario]>([
   ],
   ['a database from the start', ['A /app/a.db start'], { ...code, healthyAfter: 30 }],
   ['an early upload, without a health check', ['A /app/uploads/a start'], code],
-  ['an early picture, without a health check', ['A /app/public/a.jpg start'], code],
+  ['an early JPEG, without a health check', ['A /app/public/a.jpg start'], code],
   ['a file from just after the health check', ['A /app/a.txt start'], { ...code, healthyAfter: 5 }],
   ['an unpacked file', ['A /app/themes/a.css old'], code],
   ['one file among those from the start', [...collected, 'A /app/static/admin/new.css'], code],

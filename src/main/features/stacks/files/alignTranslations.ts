@@ -44,7 +44,7 @@ export function alignTranslations({ ours: deployed, base, theirs }: Sides, compo
   const [deployedRecord, record] = [readProjectRecord(deployed), readProjectRecord(theirs)]
   const unclear = new Map<string, readonly string[]>()
   if (deployedRecord === null || record === null) return { ours: deployed, base, unclear }
-  // Translator 3 differs from 2 only for new mounts.
+  // Versions 2 and 3 translate a deployed project in the same way, so its edits need no alignment.
   const isSameTranslator =
     (deployedRecord.translator === 2 ? 3 : deployedRecord.translator) === record.translator
   const ours = editComposeFiles(isSameTranslator ? deployed : toOneFile(deployed), (root, path) =>

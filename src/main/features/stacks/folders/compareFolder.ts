@@ -48,7 +48,7 @@ export function compareFolder(
 ): FolderChanges {
   const { next, applied, kept } = versions
   const has = (version: Manifest, path: string) => version.get(path)?.textHash === found.get(path)
-  // A restore brings back the files of an earlier version.
+  // A file that matches only an older version shows that the volume was restored from a backup.
   const outdated = [...found.keys()].filter(
     (path) => next.has(path) && ![next, ...(applied ?? [])].some((each) => has(each, path)),
   )

@@ -46,7 +46,7 @@ export function addDataFolders(stack: AdaptContext): void {
     }
 }
 
-/** Finds the folders for data that have no tracked content. A deployed project gets them only by a choice. */
+/** In a new project, finds subfolders such as `uploads` that have no tracked content. */
 function findFolders(parent: RelativeBind): string[] {
   const { context, projectPath, listing } = parent
   const findIn = (paths: readonly string[]) =>
