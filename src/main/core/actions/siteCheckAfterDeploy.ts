@@ -28,6 +28,8 @@ export interface GuardedDeploy {
   readonly unchanged?: readonly string[]
   /** The domains that must work for the first time. */
   readonly newDomains?: readonly string[]
+  /** True if the last deploy did not succeed. A site that has server errors must then work afterward. */
+  readonly isRepair?: boolean
   /**
    * An automatic deploy is rolled back if it breaks a website. Deploys started by an automation rule always
    * count as automatic.

@@ -40,6 +40,9 @@ const DEFAULT_MONITOR_NS = 5e9
 const MAX_EVIDENCE_LINES = 20
 const MAX_LINE_LENGTH = 300
 
+export const getMonitorMs = ({ UpdateConfig }: RawService['Spec']): number =>
+  (UpdateConfig?.Monitor || DEFAULT_MONITOR_NS) / 1e6
+
 interface ServiceWithTasks {
   readonly raw: RawService
   readonly service: ReturnType<typeof normalizeService>
@@ -132,10 +135,9 @@ export function watchServiceUpdate(
         return { ...run, log: [...run.log, ...output], ...(run.state === 'failed' && toEvidence(output)) }
       }
       const policy = raw.Spec.UpdateConfig
-      const monitorMs = (policy?.Monitor || DEFAULT_MONITOR_NS) / 1e6
       const status = convergence.check({
         ...snapshot,
-        monitorMs,
+        monitorMs: getMonitorMs(raw.Spec),
         delayMs: (policy?.Delay ?? 0) / 1e6,
         clusterNowMs: history.now(),
       })

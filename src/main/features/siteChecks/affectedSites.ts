@@ -13,6 +13,8 @@ export interface DeployView {
   readonly services: readonly Service[]
   /** All sites of the cluster. */
   readonly sites: readonly ListedSite[]
+  /** The monitor period of each service's updates, by service ID. */
+  readonly monitorMs?: ReadonlyMap<string, number>
 }
 
 const routingOf = ({ labels, networks }: Service): string =>

@@ -20,6 +20,7 @@ async function check(
   respond: (seconds: number) => ProbeResult,
   earlier: SiteVerdict | null = null,
   more = {},
+  running = 1,
 ) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
@@ -31,7 +32,7 @@ async function check(
     'traefik.http.services.web.loadbalancer.server.port': '80',
     ...more,
   }
-  const services = [sampleService({ id: 'web', labels, running: 1 })]
+  const services = [sampleService({ id: 'web', labels, running, desired: 1 })]
   const state = sampleState({ services })
   const guard = withNewDomains(
     // oxlint-disable-next-line require-yield
@@ -41,6 +42,8 @@ async function check(
     ['a.test'],
     {
       readView: async () => ({ state, services, sites: listSites(state) }),
+      unchanged: [],
+      readRefreshDelayMs: async () => 1000,
       tools: { probe: async () => respond(seconds()), engine: unavailable, host: unavailable },
     },
   )
@@ -58,6 +61,7 @@ const passed = { state: 'converged', detail: 'The site check passed' }
 
 test.each([
   ['nothing', answer(200), 0],
+  ['the first task', answer(503), 0.75],
   ['the app', answer(502), 100],
   ['the certificate', answer(200, 'TRAEFIK DEFAULT CERT'), 30],
 ])('waits for %s', async (_, before, seconds) => {
@@ -72,6 +76,10 @@ test.each([
 ])('reports %j', async (probe, state, seconds, detail) => {
   const expected = { state, seconds, isUnverified: true, detail: expect.stringMatching(detail) }
   expect(await check(() => probe)).toEqual(expected)
+})
+
+test('does not accept the response of an old task', async () => {
+  expect(await check((now) => answer(now < 1 ? 200 : 502), null, {}, 2)).toMatchObject({ state: 'failed' })
 })
 
 test('keeps the result of the other sites', async () => {

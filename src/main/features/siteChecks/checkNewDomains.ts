@@ -4,26 +4,38 @@ import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
+import { listOwnSites } from './affectedSites.ts'
 import { checkSite } from './checkSite.ts'
 import {
   POLL_INTERVAL_MS,
+  readRefreshMs,
   REQUEST_TIMEOUT_MS,
   STARTUP_GRACE_MS,
   type DeployGuardDeps,
 } from './checkSitesAfterDeploy.ts'
 import { isGatewayError, NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
 import { isRequested } from './listSites.ts'
+import { waitForOldTasks } from './waitForOldTasks.ts'
 
 /** Covers Traefik's next refresh, and a certificate from Let’s Encrypt. */
 const ROUTE_GRACE_MS = 60_000
+/** Traefik usually has the route within this time, so the first polls are frequent. */
+const FAST_POLLS_FOR_MS = 4000
+const FAST_POLL_INTERVAL_MS = 250
 
-type Deps = Pick<DeployGuardDeps, 'readView' | 'tools'>
+type Deps = Pick<DeployGuardDeps, 'readView' | 'tools' | 'unchanged' | 'readRefreshDelayMs'>
 
 export const withNewDomains = (guard: SiteGuard, domains: readonly string[], deps: Deps): SiteGuard =>
   async function* (signal) {
     const verdict = yield* guard(signal)
     if (domains.length === 0 || (verdict !== null && verdict.state !== 'converged')) return verdict
     yield `Checking ${formatList(domains)}`
+    const readView = () => deps.readView(withTimeout(signal, REQUEST_TIMEOUT_MS))
+    const view = await readView().catch(() => null)
+    if (view !== null) {
+      const refreshMs = await readRefreshMs(listOwnSites(view, []), deps)
+      await waitForOldTasks(view, deps.unchanged, refreshMs, () => readView().catch(() => view), signal)
+    }
     const results = await Promise.all(domains.map((domain) => waitForDomain(domain, deps, signal)))
     if (signal.aborted)
       return { state: 'stopped', detail: 'Deployed, but the check of the domain was stopped' }
@@ -40,7 +52,10 @@ export const withNewDomains = (guard: SiteGuard, domains: readonly string[], dep
 
 /** Returns null once the domain works. */
 async function waitForDomain(domain: string, deps: Deps, signal: AbortSignal): Promise<SiteVerdict | null> {
-  for (const startedAt = Date.now(); !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
+  const startedAt = Date.now()
+  const getIntervalMs = () =>
+    Date.now() - startedAt < FAST_POLLS_FOR_MS ? FAST_POLL_INTERVAL_MS : POLL_INTERVAL_MS
+  for (; !signal.aborted; await pause(getIntervalMs(), signal)) {
     const result = await checkDomain(domain, deps, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(
       () => undefined,
     )

@@ -35,6 +35,9 @@ interface Deploy {
   readonly web?: Partial<Service>
   /** If set, the deploy updates the proxy instead. */
   readonly proxy?: Partial<Service>
+  /** Another service of the deploy, which has no site. */
+  readonly backend?: (seconds: number) => Partial<Service>
+  readonly isRepair?: boolean
   readonly refreshMs?: number
   readonly isOffline?: boolean
   readonly rollBack?: RollBack
@@ -47,6 +50,8 @@ async function deploy({
   runningBefore = 1,
   web,
   proxy,
+  backend,
+  isRepair = false,
   refreshMs = 17_000,
   isOffline = false,
   rollBack,
@@ -75,12 +80,17 @@ async function deploy({
       ...(isDeployed && proxy),
     })
     const state = sampleState({ services: [app, edge] })
-    return { state, services: [proxy ? edge : app], sites: listSites(state) }
+    const others = backend
+      ? [sampleService({ id: 'api', name: 'api', desired: 1, ...backend(seconds()) })]
+      : []
+    const monitorMs = new Map([['web', 3000]])
+    return { state, services: [proxy ? edge : app, ...others], sites: listSites(state), monitorMs }
   }
   const prepared = guardDeploy(
     {
       readView,
       unchanged: [],
+      isRepair,
       tools: {
         probe: async ({ url }) => (convergedAt === null ? before(seconds()) : respond(seconds(), url)),
         engine: unavailable,
@@ -110,6 +120,14 @@ async function deploy({
 
 const after = (limit: number, first: number, then: number) => (seconds: number) =>
   answer(seconds < limit ? first : then)
+const overlapping = (state: Service['update']['state']): Partial<Service> => ({
+  running: 2,
+  update: { state, message: '', startedAt: null, completedAt: null },
+})
+const alternate = () => {
+  let count = 0
+  return () => answer(count++ % 2 === 0 ? 200 : 500)
+}
 const stalled = (): ProbeResult => ({ kind: 'stalled', address })
 const refused = (): ProbeResult => ({ kind: 'refused', address })
 
@@ -119,6 +137,27 @@ test.each<[string, Deploy]>([
     'a new task that fails while the old one still responds',
     { web: { running: 2 }, respond: after(15, 200, 500) },
   ],
+  [
+    'an old task that outlasts the monitor period',
+    { web: overlapping('completed'), respond: after(14, 200, 500) },
+  ],
+  [
+    'an old task without a monitor period',
+    { web: overlapping('rollback_completed'), refreshMs: 1000, respond: after(1, 200, 500) },
+  ],
+  [
+    'an old task behind a virtual IP',
+    {
+      web: { ...overlapping('completed'), labels: { ...labels, 'traefik.swarm.lbswarm': 'true' } },
+      refreshMs: 1000,
+      respond: after(9, 200, 500),
+    },
+  ],
+  [
+    'an old task to which the site keeps a connection',
+    { backend: (now) => ({ running: now < 9 ? 2 : 1 }), refreshMs: 1000, respond: after(9, 200, 500) },
+  ],
+  ['one broken task of two', { respond: alternate() }],
   ['a site that hangs', { respond: stalled }],
   ['a proxy that stops listening', { proxy: {}, respond: refused }],
   ['a proxy that no longer publishes its port', { proxy: { ports: [] }, respond: refused }],
@@ -192,8 +231,26 @@ test.each([
 
 test('waits for Traefik only if its labels have changed', async () => {
   const respond = () => answer(200)
-  expect((await deploy({ respond, web: { labels: { ...labels, team: 'shop' } } })).seconds).toBe(2)
-  expect((await deploy({ respond, web: relabeled, refreshMs: 1000 })).seconds).toBe(5)
+  expect((await deploy({ respond, web: { labels: { ...labels, team: 'shop' } } })).seconds).toBe(0)
+  expect((await deploy({ respond, web: relabeled, refreshMs: 1000 })).seconds).toBe(3)
+})
+
+test('waits for an old task only while requests can reach it', async () => {
+  const fast = { respond: () => answer(200), refreshMs: 1000 }
+  expect((await deploy({ ...fast, web: overlapping('completed') })).seconds).toBe(0)
+  expect((await deploy({ ...fast, backend: (now) => ({ running: now < 1 ? 2 : 1 }) })).seconds).toBe(1)
+})
+
+test.each([
+  [500, 500, 'failed', /failed before the deploy, and still responded with 500/],
+  [500, 200, 'converged', /passed/],
+  [502, 404, 'converged', /Could not verify/],
+])('after a failed deploy, checks a site that goes from %i to %i', async (first, then, state, detail) => {
+  const change = { before: () => answer(first), respond: () => answer(then), rollBack: async () => ['web'] }
+  expect(await deploy({ ...change, isRepair: true })).toMatchObject({
+    state,
+    detail: expect.stringMatching(detail),
+  })
 })
 
 test('reports a rollback that did not help or did not complete', async () => {

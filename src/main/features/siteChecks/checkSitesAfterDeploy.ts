@@ -12,10 +12,11 @@ import {
   listOwnSites,
   type DeployView,
 } from './affectedSites.ts'
-import { checkSite, requestSite, type CheckTools } from './checkSite.ts'
+import { checkSite, requestSite, type CheckTools, type SiteResponse } from './checkSite.ts'
 import type { ListedSite } from './listSites.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isAnsweredByProxy } from './routerOptions.ts'
+import { REFRESH_MARGIN_MS, waitForOldTasks } from './waitForOldTasks.ts'
 
 export const POLL_INTERVAL_MS = 2000
 export const REQUEST_TIMEOUT_MS = 20_000
@@ -26,8 +27,6 @@ const ERROR_GRACE_MS = 30_000
  */
 export const STARTUP_GRACE_MS = 120_000
 const ERRORS_TO_CONFIRM = 3
-/** Covers the time that Traefik needs to list the services and to build its routes. */
-const REFRESH_MARGIN_MS = 2000
 const MAX_REFRESH_MS = 5 * 60_000
 /** How long to retry a site before a deploy. Keep it well below the timeout for starting an action. */
 const MAX_BASELINE_RETRY_MS = 40_000
@@ -40,8 +39,10 @@ export interface DeployGuardDeps {
   readonly readView: (signal: AbortSignal) => Promise<DeployView>
   /** The IDs of the services that the deploy does not update. */
   readonly unchanged: readonly string[]
+  readonly isRepair: boolean
   readonly tools: CheckTools
-  readonly readRefreshDelayMs: (proxy: Service, signal: AbortSignal) => Promise<number>
+  /** Never rejects, and reads each version of a proxy only once. */
+  readonly readRefreshDelayMs: (proxy: Service) => Promise<number>
   /** If the cluster is unreachable too, a missing response does not prove that a site is down. */
   readonly isReachable: (signal: AbortSignal) => Promise<boolean>
   readonly isExpectedUp: (site: ListedSite) => boolean
@@ -56,6 +57,8 @@ export interface DeployGuardDeps {
 
 interface GuardedSite extends ListedSite {
   readonly workingAddress: string | null
+  /** True if the site had server errors before the deploy. */
+  readonly wasFailing?: boolean | undefined
 }
 
 type Outcome = { readonly site: GuardedSite } & (
@@ -64,6 +67,10 @@ type Outcome = { readonly site: GuardedSite } & (
 )
 
 const isTemporaryError = (code: number): boolean => code >= 502 && code <= 504
+
+/** Leaves out a plain 404, which may be the app's normal response. */
+const isServerError = (probe: ProbeResult): boolean =>
+  probe.kind === 'answer' ? !isWorking(probe) && !probe.isPlain404 : probe.kind === 'stalled'
 
 const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(sites.map(({ url }) => url))])
 
@@ -74,12 +81,15 @@ const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(
 export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): Promise<SiteGuard> {
   const before = await deps.readView(signal)
   const baseline = await Promise.all(
-    listOwnSites(before, deps.unchanged).map(async (site) => ({
-      ...site,
-      workingAddress: await findWorkingAddress(site, before, deps, signal),
-    })),
+    listOwnSites(before, deps.unchanged).map(async (site) => {
+      const response = await readBaseline(site, before, deps, signal)
+      const wasFailing = deps.isRepair && response !== null && isServerError(response.probe)
+      return { ...site, workingAddress: response?.workingAddress ?? null, wasFailing }
+    }),
   )
-  const working = baseline.filter(({ workingAddress }) => workingAddress !== null)
+  const guarded = baseline.filter(({ workingAddress, wasFailing }) => workingAddress !== null || wasFailing)
+  // Traefik's settings are read during the rollout, so that the check does not wait for them.
+  void readRefreshMs(guarded, deps)
   const rollBack = await deps.prepareRollback?.(
     before.services.filter(({ id }) => !deps.unchanged.includes(id)),
   )
@@ -87,20 +97,23 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
   return async function* (stop): AsyncGenerator<string, SiteVerdict | null> {
     const after = await deps.readView(withTimeout(stop, REQUEST_TIMEOUT_MS)).catch(() => null)
     if (after === null && !stop.aborted)
-      return working.length === 0 ? null : summarize(working.map((site) => ({ site, state: 'unknown' })))
+      return guarded.length === 0 ? null : summarize(guarded.map((site) => ({ site, state: 'unknown' })))
     const sites = [
-      ...working,
+      ...guarded,
       ...listDisplacedSites(before, after ?? before).map((site) => ({ ...site, workingAddress: null })),
     ]
     const outcomes = after === null ? [] : yield* checkSites(sites, before, after, deps, stop)
     if (after === null || stop.aborted)
       return { state: 'stopped', detail: 'Deployed, but the site checks were stopped before they finished' }
     const failures = outcomes.filter((outcome) => outcome.state === 'down')
-    const [first] = failures
+    const first = failures.find(({ site }) => !site.wasFailing) ?? failures[0]
     if (first === undefined) return summarize(outcomes)
 
     const others = failures.length > 1 ? ` and ${failures.length - 1} more` : ''
-    const problem = `${first.site.url}${others} worked before the deploy, but ${describeSymptom(first.probe)} afterward`
+    const earlier = first.site.wasFailing
+      ? 'failed before the deploy, and still'
+      : 'worked before the deploy, but'
+    const problem = `${first.site.url}${others} ${earlier} ${describeSymptom(first.probe)} afterward`
     const advice = await explain(
       first.site,
       outcomes.map(({ site }) => site),
@@ -112,7 +125,7 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
       for (const { site } of failures) deps.onLeftBroken(site)
       return { state: 'failed', detail, failedServices: failures.map(({ site }) => site.service.name) }
     }
-    if (rollBack === undefined) return leaveBroken(`${problem}. ${advice}`)
+    if (rollBack === undefined || first.site.wasFailing) return leaveBroken(`${problem}. ${advice}`)
     yield `${problem}. Rolling back`
     try {
       const names = formatList(await rollBack(stop))
@@ -135,29 +148,28 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
 }
 
 /**
- * Returns null if the site does not work. Traefik's route is outdated for a moment after a task is replaced, so
- * one failed request is no reason to deploy without a check.
+ * Traefik's route is outdated for a moment after a task is replaced, so one failed request is no reason to deploy
+ * without a check.
  */
-async function findWorkingAddress(
+async function readBaseline(
   site: ListedSite,
   { state }: DeployView,
   { tools, isExpectedUp, readRefreshDelayMs }: DeployGuardDeps,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<SiteResponse | null> {
   const shouldWork = site.service.running > 0 && isExpectedUp(site)
   const startedAt = Date.now()
-  let refreshMs: number | undefined
   for (;;) {
     const elapsedMs = Date.now() - startedAt
     const limit = withTimeout(signal, REQUEST_TIMEOUT_MS)
     const response = await requestSite(site, state, tools, limit, null).catch(() => null)
     if (response === null || signal.aborted) return null
-    const { probe, workingAddress } = response
+    const { probe } = response
     const mayBeOutdated =
       probe.kind === 'answer' ? probe.isPlain404 || isTemporaryError(probe.code) : probe.kind === 'stalled'
-    if (!shouldWork || !mayBeOutdated || site.proxy === undefined) return workingAddress
-    refreshMs ??= await readRefreshDelayMs(site.proxy, limit)
-    if (elapsedMs >= Math.min(refreshMs + REFRESH_MARGIN_MS, MAX_BASELINE_RETRY_MS)) return null
+    if (!shouldWork || !mayBeOutdated || site.proxy === undefined) return response
+    const refreshMs = await readRefreshDelayMs(site.proxy)
+    if (elapsedMs >= Math.min(refreshMs + REFRESH_MARGIN_MS, MAX_BASELINE_RETRY_MS)) return response
     await pause(POLL_INTERVAL_MS, signal)
   }
 }
@@ -197,6 +209,15 @@ async function explain(
   return (text === `Responds with ${code}` ? hint : `${text}. ${hint}`).replace(/\.$/, '')
 }
 
+/** Returns how long the sites' proxies may take to apply a change. */
+export async function readRefreshMs(
+  sites: readonly ListedSite[],
+  { readRefreshDelayMs }: Pick<DeployGuardDeps, 'readRefreshDelayMs'>,
+): Promise<number> {
+  const delays = await Promise.all(sites.flatMap(({ proxy }) => proxy ?? []).map(readRefreshDelayMs))
+  return Math.max(0, ...delays.map((delay) => delay + REFRESH_MARGIN_MS))
+}
+
 /** Waits until Traefik has applied the change from `before` to `after`, and checks the sites that remain. */
 async function* checkSites(
   previous: readonly GuardedSite[],
@@ -208,29 +229,21 @@ async function* checkSites(
   const readView = () => deps.readView(withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(() => after)
   const sites = previous.flatMap((site) => {
     const successor = findSuccessor(site, after)
-    return successor === undefined ? [] : { ...successor, workingAddress: site.workingAddress }
+    return successor === undefined
+      ? []
+      : { ...successor, workingAddress: site.workingAddress, wasFailing: site.wasFailing }
   })
   if (sites.length === 0) return []
-  const proxies = [...new Set(sites.flatMap(({ proxy }) => proxy ?? []))]
-  const delays = await Promise.all(
-    proxies.map((proxy) => deps.readRefreshDelayMs(proxy, withTimeout(signal, REQUEST_TIMEOUT_MS))),
-  )
-  const refreshMs = Math.max(0, ...delays.map((delay) => delay + REFRESH_MARGIN_MS))
+  const refreshMs = await readRefreshMs(sites, deps)
   if (refreshMs > MAX_REFRESH_MS) return sites.map((site) => ({ site, state: 'unknown' }))
   const refreshedAt = Date.now() + refreshMs
+  const draining = waitForOldTasks(after, deps.unchanged, refreshMs, readView, signal)
   if (refreshMs > 0 && hasRoutingChanged(before, after)) {
     yield 'Waiting for Traefik to read the new labels'
     await pause(refreshMs, signal)
   }
   yield `Checking ${urlsOf(sites)}`
-  // Until its next refresh, Traefik still sends requests to an old task that has not exited.
-  const hasOldTasks = ({ services }: DeployView) => services.some(({ running, desired }) => running > desired)
-  for (
-    let view = after;
-    hasOldTasks(view) && Date.now() < refreshedAt && !signal.aborted;
-    view = await readView()
-  )
-    await pause(POLL_INTERVAL_MS, signal)
+  await draining
   const outcomes = await Promise.all(sites.map((site) => waitForSite(site, after, refreshedAt, deps, signal)))
   if (outcomes.every(({ state }) => state !== 'down')) return outcomes
   // In the meantime, someone may have stopped the service or turned off its checks.
@@ -249,23 +262,21 @@ async function waitForSite(
   const startedAt = Date.now()
   const deadlineAfter = (graceMs: number): number =>
     Math.max(startedAt + graceMs, refreshedAt + ERROR_GRACE_MS / 2)
-  let successes = 0
+  const read = () => readEvidence(site, view, deps, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(() => null)
   let errors = 0
   while (!signal.aborted && Date.now() < deadlineAfter(STARTUP_GRACE_MS) + ERROR_GRACE_MS) {
-    const probe = await readEvidence(site, view, deps, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(
-      () => null,
-    )
-    successes = probe !== null && isWorking(probe) ? successes + 1 : 0
+    // Require two successes, because Traefik may alternate between a working task and a broken one.
+    const [first, second] = await Promise.all([read(), read()])
+    const probe = first !== null && isWorking(first) ? second : first
     errors = probe !== null && !isWorking(probe) ? errors + 1 : 0
-    // Require two successes in a row, because Traefik may alternate between a working task and a broken one.
-    if (probe !== null && successes === 2)
+    if (probe !== null && isWorking(probe))
       return { site, state: isAnsweredByProxy(probe, site, view.state) ? 'protected' : 'up' }
     const mayBeStarting =
       probe !== null &&
       site.problem === undefined &&
       (probe.kind !== 'answer' || isTemporaryError(probe.code))
     if (Date.now() >= deadlineAfter(mayBeStarting ? STARTUP_GRACE_MS : ERROR_GRACE_MS)) {
-      if (probe === null) break
+      if (probe === null || (site.wasFailing && !isServerError(probe))) break
       if (errors >= ERRORS_TO_CONFIRM) return { site, state: 'down', probe }
     }
     await pause(POLL_INTERVAL_MS, signal)

@@ -5,12 +5,15 @@ import { AppError } from '../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { shouldRollBack, type GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
+import { getMonitorMs } from '../../core/actions/watchServiceUpdate.ts'
 import type { Core } from '../../core/core.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { readRefreshDelayMs } from '../../core/proxy/findProxy.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { rawService } from '../../core/state/read/rawService.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { storedDocument } from '../../core/store/database.ts'
@@ -19,7 +22,7 @@ import type { DeployView } from './affectedSites.ts'
 import { checkSite, findAppSite } from './checkSite.ts'
 import { withNewDomains } from './checkNewDomains.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
-import { guardDeploy, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
+import { guardDeploy, REQUEST_TIMEOUT_MS, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
 import { isRequested, listSites, type ListedSite } from './listSites.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
@@ -79,7 +82,10 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     const others = [...cached.services.values()].filter((each) => !ids.has(each.id))
     // The deployed services come first, so that the limit of checks per cluster never skips them.
     const state = { ...cached, services: new Map([...services, ...others].map((each) => [each.id, each])) }
-    return { state, services, sites: sitesOf(id, state) }
+    const monitorMs = new Map(
+      raw.map((each) => rawService.parse(each)).map(({ ID, Spec }) => [ID, getMonitorMs(Spec)]),
+    )
+    return { state, services, sites: sitesOf(id, state), monitorMs }
   }
 
   function monitorOf(id: string): SiteMonitor {
@@ -129,12 +135,20 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     const references = new Set(deploy.services)
     const tools = createCheckTools(core, id)
     const { engine, host } = tools
+    const refreshDelays = new Map<string, Promise<number>>()
     const guardDeps: DeployGuardDeps = {
       tools,
       unchanged: deploy.unchanged ?? [],
+      isRepair: deploy.isRepair === true,
       readView: (stop) => readDeployView(id, references, stop),
-      readRefreshDelayMs: (proxy, stop) =>
-        readRefreshDelayMs(engine, proxy, stateOf(id), { nodeHost: host }, stop),
+      readRefreshDelayMs: (proxy) => {
+        const key = `${proxy.id} ${proxy.version}`
+        const stop = withTimeout(work.signal, REQUEST_TIMEOUT_MS)
+        const delay =
+          refreshDelays.get(key) ?? readRefreshDelayMs(engine, proxy, stateOf(id), { nodeHost: host }, stop)
+        refreshDelays.set(key, delay)
+        return delay
+      },
       isReachable: (stop) => isReachable(id, stop),
       isExpectedUp: (site) => monitorOf(id).isExpectedUp(site),
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),

@@ -148,7 +148,13 @@ export async function startDeploy(
     return prepareImages(pendingPlan, tools)
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
-  const siteGuard = await tools.guardSites?.({ services, unchanged, newDomains }, signal)
+  const isRepair = (pendingPlan.newestRevision?.outcome ?? 'converged') !== 'converged'
+  // A deploy that changes nothing cannot break a site.
+  const isIdle = plan.items.every(({ verb }) => verb === 'leave') && !pendingPlan.folderUpdates?.length
+  const siteGuard =
+    isIdle && !isRepair && newDomains.length === 0
+      ? undefined
+      : await tools.guardSites?.({ services, unchanged, newDomains, isRepair }, signal)
   const configs = pendingPlan.services.flatMap(({ spec }) => usedObjects(spec).configs)
   const live = await readLiveSwarm(engine, signal, { stack: plan.stack, configs })
   assertPlanIsCurrent(pendingPlan, live)
