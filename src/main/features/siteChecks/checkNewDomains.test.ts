@@ -21,6 +21,7 @@ async function check(
   earlier: SiteVerdict | null = null,
   more = {},
   running = 1,
+  crashAt = Infinity,
 ) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
@@ -43,6 +44,8 @@ async function check(
     {
       readView: async () => ({ state, services, sites: listSites(state) }),
       unchanged: [],
+      findCrash: async () =>
+        seconds() >= crashAt ? { service: 'web', detail: 'web is crashing' } : undefined,
       readRefreshDelayMs: async () => 1000,
       tools: { probe: async () => respond(seconds()), engine: unavailable, host: unavailable },
     },
@@ -80,6 +83,13 @@ test.each([
 
 test('does not accept the response of an old task', async () => {
   expect(await check((now) => answer(now < 1 ? 200 : 502), null, {}, 2)).toMatchObject({ state: 'failed' })
+})
+
+test('fails if the service crashes while its domain is checked', async () => {
+  expect(await check(() => answer(503), null, {}, 1, 7)).toMatchObject({
+    state: 'failed',
+    detail: 'web is crashing',
+  })
 })
 
 test('keeps the result of the other sites', async () => {

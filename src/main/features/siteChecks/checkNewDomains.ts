@@ -11,6 +11,7 @@ import {
   readRefreshMs,
   REQUEST_TIMEOUT_MS,
   STARTUP_GRACE_MS,
+  watchTasks,
   type DeployGuardDeps,
 } from './checkSitesAfterDeploy.ts'
 import { isGatewayError, NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
@@ -23,7 +24,7 @@ const ROUTE_GRACE_MS = 60_000
 const FAST_POLLS_FOR_MS = 4000
 const FAST_POLL_INTERVAL_MS = 250
 
-type Deps = Pick<DeployGuardDeps, 'readView' | 'tools' | 'unchanged' | 'readRefreshDelayMs'>
+type Deps = Pick<DeployGuardDeps, 'readView' | 'tools' | 'unchanged' | 'readRefreshDelayMs' | 'findCrash'>
 
 export const withNewDomains = (guard: SiteGuard, domains: readonly string[], deps: Deps): SiteGuard =>
   async function* (signal) {
@@ -32,11 +33,14 @@ export const withNewDomains = (guard: SiteGuard, domains: readonly string[], dep
     yield `Checking ${formatList(domains)}`
     const readView = () => deps.readView(withTimeout(signal, REQUEST_TIMEOUT_MS))
     const view = await readView().catch(() => null)
+    const checkTasks = watchTasks(view?.services ?? [], deps, signal)
     if (view !== null) {
       const refreshMs = await readRefreshMs(listOwnSites(view, []), deps)
       await waitForOldTasks(view, deps.unchanged, refreshMs, () => readView().catch(() => view), signal)
     }
     const results = await Promise.all(domains.map((domain) => waitForDomain(domain, deps, signal)))
+    const crash = await checkTasks()
+    if (crash) return { state: 'failed', detail: crash.detail, failedServices: [crash.service] }
     if (signal.aborted)
       return { state: 'stopped', detail: 'Deployed, but the check of the domain was stopped' }
     const problems = [verdict, ...results]

@@ -223,6 +223,7 @@ function describeSite(target: CheckedSite, { nodes, tasks }: ClusterState): Site
     hasHealthCheck: service.healthCheckMs > 0,
     source: router !== null ? 'route' : appPort === undefined ? 'label' : undefined,
     isRunning: service.running > 0,
+    isCrashing: service.crashLoop !== null && service.crashLoop.replicas >= service.desired,
     isStarting: service.health === 'starting',
     nodes: all,
     proxy:

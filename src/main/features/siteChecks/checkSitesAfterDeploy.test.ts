@@ -38,6 +38,8 @@ interface Deploy {
   /** Another service of the deploy, which has no site. */
   readonly backend?: (seconds: number) => Partial<Service>
   readonly isRepair?: boolean
+  /** When the site's tasks start to crash, in seconds after the deploy converged. */
+  readonly crashAt?: number
   readonly refreshMs?: number
   readonly isOffline?: boolean
   readonly rollBack?: RollBack
@@ -52,6 +54,7 @@ async function deploy({
   proxy,
   backend,
   isRepair = false,
+  crashAt = Infinity,
   refreshMs = 17_000,
   isOffline = false,
   rollBack,
@@ -91,6 +94,8 @@ async function deploy({
       readView,
       unchanged: [],
       isRepair,
+      findCrash: async ([service]) =>
+        service && seconds() >= crashAt ? { service: 'web', detail: 'web is crashing' } : undefined,
       tools: {
         probe: async ({ url }) => (convergedAt === null ? before(seconds()) : respond(seconds(), url)),
         engine: unavailable,
@@ -251,6 +256,15 @@ test.each([
     state,
     detail: expect.stringMatching(detail),
   })
+})
+
+test.each<[string, Deploy, RegExp]>([
+  ['has no route', { crashAt: 7, respond: () => answer(404) }, /404 afterward. web is crashing$/],
+  ['responds again', { crashAt: 2, respond: after(5, 404, 200) }, /not stay up. web is crashing$/],
+  ['responds at once', { crashAt: 0, respond: () => answer(200) }, /not stay up. web is crashing$/],
+])('names a crashing service whose site %s', async (_, change, detail) => {
+  expect(await deploy(change)).toMatchObject({ state: 'failed', detail: expect.stringMatching(detail) })
+  expect(await deploy({ ...change, rollBack: async () => ['web'] })).toMatchObject({ state: 'rolledBack' })
 })
 
 test('reports a rollback that did not help or did not complete', async () => {

@@ -13,6 +13,7 @@ import {
   type DeployView,
 } from './affectedSites.ts'
 import { checkSite, requestSite, type CheckTools, type SiteResponse } from './checkSite.ts'
+import type { Crash } from './findCrash.ts'
 import type { ListedSite } from './listSites.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isAnsweredByProxy } from './routerOptions.ts'
@@ -43,6 +44,8 @@ export interface DeployGuardDeps {
   readonly tools: CheckTools
   /** Never rejects, and reads each version of a proxy only once. */
   readonly readRefreshDelayMs: (proxy: Service) => Promise<number>
+  /** Checks only the services that the deploy updates. */
+  readonly findCrash: (services: readonly Service[], signal: AbortSignal) => Promise<Crash | undefined>
   /** If the cluster is unreachable too, a missing response does not prove that a site is down. */
   readonly isReachable: (signal: AbortSignal) => Promise<boolean>
   readonly isExpectedUp: (site: ListedSite) => boolean
@@ -102,35 +105,31 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
       ...guarded,
       ...listDisplacedSites(before, after ?? before).map((site) => ({ ...site, workingAddress: null })),
     ]
+    const checkTasks = watchTasks(sites.length === 0 ? [] : (after?.services ?? []), deps, stop)
     const outcomes = after === null ? [] : yield* checkSites(sites, before, after, deps, stop)
+    const crash = await checkTasks()
     if (after === null || stop.aborted)
       return { state: 'stopped', detail: 'Deployed, but the site checks were stopped before they finished' }
     const failures = outcomes.filter((outcome) => outcome.state === 'down')
     const first = failures.find(({ site }) => !site.wasFailing) ?? failures[0]
-    if (first === undefined) return summarize(outcomes)
+    const checked = outcomes.map(({ site }) => site)
+    const problem = first
+      ? describeFailure(first.site, first.probe, failures.length)
+      : crash && 'The new version does not stay up'
+    if (problem === undefined) return summarize(outcomes)
 
-    const others = failures.length > 1 ? ` and ${failures.length - 1} more` : ''
-    const earlier = first.site.wasFailing
-      ? 'failed before the deploy, and still'
-      : 'worked before the deploy, but'
-    const problem = `${first.site.url}${others} ${earlier} ${describeSymptom(first.probe)} afterward`
-    const advice = await explain(
-      first.site,
-      outcomes.map(({ site }) => site),
-      after,
-      deps,
-      stop,
-    )
+    const advice = crash?.detail ?? (first && (await explain(first.site, checked, after, deps, stop)))
     const leaveBroken = (detail: string): SiteVerdict => {
       for (const { site } of failures) deps.onLeftBroken(site)
-      return { state: 'failed', detail, failedServices: failures.map(({ site }) => site.service.name) }
+      const names = [...failures.map(({ site }) => site.service.name), ...(crash ? [crash.service] : [])]
+      return { state: 'failed', detail, failedServices: [...new Set(names)] }
     }
-    if (rollBack === undefined || first.site.wasFailing) return leaveBroken(`${problem}. ${advice}`)
+    if (rollBack === undefined || first?.site.wasFailing) return leaveBroken(`${problem}. ${advice}`)
     yield `${problem}. Rolling back`
     try {
       const names = formatList(await rollBack(stop))
       const rechecked = yield* checkSites(
-        failures.map(({ site }) => site),
+        first ? failures.map(({ site }) => site) : checked,
         after,
         await deps.readView(withTimeout(stop, REQUEST_TIMEOUT_MS)),
         deps,
@@ -186,6 +185,27 @@ function summarize(outcomes: readonly Outcome[]): SiteVerdict | null {
   return notes.length === 0
     ? { state: 'converged', detail: 'The site check passed' }
     : { state: 'converged', detail: notes.join('. '), isUnverified: true }
+}
+
+/**
+ * Checks the tasks alongside the sites. The returned function checks them again if the site check had to wait, because
+ * a task may have crashed meanwhile.
+ */
+export function watchTasks(
+  services: readonly Service[],
+  { findCrash }: Pick<DeployGuardDeps, 'findCrash'>,
+  signal: AbortSignal,
+): () => Promise<Crash | undefined> {
+  const startedAt = Date.now()
+  const early = findCrash(services, signal)
+  return async () =>
+    (await early) ?? (Date.now() - startedAt < POLL_INTERVAL_MS ? undefined : findCrash(services, signal))
+}
+
+function describeFailure({ url, wasFailing }: GuardedSite, probe: ProbeResult, count: number): string {
+  const others = count > 1 ? ` and ${count - 1} more` : ''
+  const earlier = wasFailing ? 'failed before the deploy, and still' : 'worked before the deploy, but'
+  return `${url}${others} ${earlier} ${describeSymptom(probe)} afterward`
 }
 
 function describeSymptom(probe: ProbeResult): string {

@@ -174,3 +174,10 @@ test('extracts the Let’s Encrypt error from Traefik’s log', () => {
   expect(parseTraefikError(line)).toBe('Let’s Encrypt: no such name')
   expect(parseTraefikError('2026-12-01T10:00:00Z INF Starting provider shop.example.com')).toBeNull()
 })
+
+test('blames a missing route on the service if its tasks keep crashing', () => {
+  const noRoute = { ...response, code: 404, isPlain404: true }
+  const known = { workingAddress: node1.address }
+  expect(diagnose(noRoute, {}, known)).toMatchObject({ cause: 'route' })
+  expect(diagnose(noRoute, {}, { ...known, isCrashing: true })).toMatchObject({ text: 'shop is crashing' })
+})

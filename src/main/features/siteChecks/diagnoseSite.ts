@@ -35,6 +35,8 @@ export interface Site {
   readonly workingAddress?: string | null
   /** Whether at least one task is running. */
   readonly isRunning: boolean
+  /** Whether all replicas exit repeatedly. A task still counts as running between two crashes. */
+  readonly isCrashing?: boolean
   /** Whether the missing tasks are still within their startup time. */
   readonly isStarting?: boolean
   readonly nodes: readonly NodeAddress[]
@@ -122,6 +124,8 @@ function diagnoseRoute(probe: ProbeResult, site: Site, diagnostics: Diagnostics)
       `${problem?.message ?? diagnostics.traefikError ?? ''} Check the settings and logs of ${proxy.name}.`.trim(),
     )
   if (problem !== undefined) return describeProblem(problem)
+  if (site.isCrashing)
+    return result('bad', 'service', `${site.app} is crashing`, `Check the logs of ${site.app}.`)
   if (!site.isRunning) return null
   if (diagnostics.traefikError !== null)
     return result('bad', 'route', 'Traefik rejected the route', diagnostics.traefikError)

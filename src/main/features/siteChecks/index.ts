@@ -23,6 +23,7 @@ import { checkSite, findAppSite } from './checkSite.ts'
 import { withNewDomains } from './checkNewDomains.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
 import { guardDeploy, REQUEST_TIMEOUT_MS, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
+import { findCrash } from './findCrash.ts'
 import { isRequested, listSites, type ListedSite } from './listSites.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
@@ -129,16 +130,17 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     // Skip the demo cluster, because its sites are simulated and a deploy cannot break them.
     if (!isEnabled(id) || clusters.connection(id).demo) return undefined
     const { feed } = clusters.get(id)
-    const { newDomains = [] } = deploy
+    const { newDomains = [], unchanged = [] } = deploy
     const state = feed.state.synced ? feed.state : await feed.synced(signal)
     if (newDomains.length === 0 && !sitesOf(id, state).some(isRequested)) return undefined
     const references = new Set(deploy.services)
     const tools = createCheckTools(core, id)
     const { engine, host } = tools
+    const cluster = { engine, state: () => stateOf(id), history: () => feed }
     const refreshDelays = new Map<string, Promise<number>>()
     const guardDeps: DeployGuardDeps = {
       tools,
-      unchanged: deploy.unchanged ?? [],
+      unchanged,
       isRepair: deploy.isRepair === true,
       readView: (stop) => readDeployView(id, references, stop),
       readRefreshDelayMs: (proxy) => {
@@ -149,17 +151,17 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
         refreshDelays.set(key, delay)
         return delay
       },
+      findCrash: (services, stop) =>
+        findCrash(
+          services.filter((each) => !unchanged.includes(each.id)),
+          cluster,
+          stop,
+        ),
       isReachable: (stop) => isReachable(id, stop),
       isExpectedUp: (site) => monitorOf(id).isExpectedUp(site),
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
       prepareRollback: shouldRollBack(deploy, caller)
-        ? (services) =>
-            prepareRollback(
-              services,
-              { engine, state: () => stateOf(id) },
-              getTools(connection, caller),
-              signal,
-            )
+        ? (services) => prepareRollback(services, cluster, getTools(connection, caller), signal)
         : null,
     }
     return withNewDomains(await guardDeploy(guardDeps, signal), newDomains, guardDeps)
