@@ -9,9 +9,10 @@ import { getLinks } from '../../shared/state/legacyText.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
 import { toProjectNames } from './formatProjectPlan.ts'
-import { findLiveRevision, suggestRollback } from './history.ts'
+import { findLiveRevision } from './history.ts'
 import { canConfirm, showPlan } from './plan.ts'
 import { createProgressPrinter } from './progressPrinter.ts'
+import { recover } from './recover.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 import { withStatus } from './withStatus.ts'
@@ -20,6 +21,7 @@ type Result = NonNullable<Report['deploy']>
 
 interface Request {
   readonly rollbackTarget?: StackRevision
+  readonly replaces?: ActionOf<'stack.restore'>['replaces']
   /** Unused if the plan changes, because confirming the new plan counts as a new request. */
   readonly requested?: ActionOf<'stack.deploy'>['requested']
 }
@@ -29,7 +31,7 @@ type Attempt =
   | { readonly kind: 'ended'; readonly result: Result; readonly links: string | undefined }
   | { readonly kind: 'planChanged'; readonly message: string; readonly isBuilt: boolean }
 
-/** Returns the exit code. */
+/** Returns the exit code, which a successful rollback of a failed deploy does not change. */
 export async function deploy(
   session: Session,
   createPlan: (isBuilt: boolean) => Promise<StackPlan>,
@@ -40,7 +42,15 @@ export async function deploy(
   const plan = await createPlan(isBuilt)
   showPlan(session, plan, report)
   const attempt = await applyPlan(session, plan, request)
-  if (attempt.kind === 'ended') return showResult(session, plan, attempt, report)
+  if (attempt.kind === 'ended') {
+    const code = await showResult(session, plan, attempt, report, request)
+    const replaces = attempt.result.revision
+    if (code !== 0 && replaces !== undefined && request.replaces === undefined)
+      await recover(session, attempt.result, report, (next, planRollback, rollback, rollbackTarget) =>
+        deploy(next, planRollback, rollback, { rollbackTarget, replaces }),
+      )
+    return code
+  }
   session.terminal.err({ text: `${attempt.message} Review the new plan.`, color: 'yellow' })
   return deploy(session, createPlan, report, { ...request, requested: undefined }, isBuilt || attempt.isBuilt)
 }
@@ -48,7 +58,7 @@ export async function deploy(
 async function applyPlan(
   session: Session,
   plan: StackPlan,
-  { rollbackTarget, requested }: Request,
+  { rollbackTarget, replaces, requested }: Request,
 ): Promise<Attempt> {
   const { client, connectionId, options, terminal } = session
   const { stack } = plan
@@ -64,7 +74,7 @@ async function applyPlan(
       connectionId,
       action: {
         ...(rollbackTarget
-          ? { kind: 'stack.restore', revision: rollbackTarget.id }
+          ? { kind: 'stack.restore', revision: rollbackTarget.id, replaces }
           : { kind: 'stack.deploy', requested }),
         stack,
         plan: plan.id,
@@ -88,6 +98,7 @@ async function showResult(
   plan: StackPlan,
   { result, links }: Attempt & { kind: 'ended' },
   report: Report,
+  { replaces }: Request,
 ): Promise<number> {
   const { options, terminal } = session
   const { stack } = plan
@@ -110,7 +121,10 @@ async function showResult(
   const outcome =
     result.state === 'timedOut' ? 'timed out' : result.state === 'stopped' ? 'was interrupted' : 'failed'
   const detail = options.verb === 'up' ? toProjectNames(result.detail, plan) : result.detail
-  terminal.err({ text: `Error: The deploy of ${stack} ${outcome}. ${detail}`, color: 'red' })
+  terminal.err({
+    text: `Error: The ${replaces ? 'rollback' : 'deploy'} of ${stack} ${outcome}. ${detail}`,
+    color: 'red',
+  })
   // A deploy that was still waiting for its turn has changed nothing, and any failed tasks are not its own.
   if (isBeforeTurn(result)) return 1
   if (outcome !== 'failed')
@@ -123,7 +137,6 @@ async function showResult(
     terminal.err(`Task ${task}: ${error ?? 'failed'}`, ...log.map((line) => `  | ${line}`))
     if (healthCheck !== undefined) terminal.err(`  Last health check, ${healthCheck}`)
   }
-  if (result.downServices) await suggestRollback(session)
   return 1
 }
 
@@ -185,14 +198,14 @@ async function waitForDeploy(
     await client.actions.detach({ operationId: started.id })
     await watchUntil(() => false, {})
   }
-  const { state, steps, error, downServices } = operation
+  const { state, steps, error, downServices, version: revision } = operation
   if (error !== null && isBeforeTurn(operation)) throw AppError.fromData(error)
   if (isBuildStopped && isBeforeTurn(operation)) throw new AppError('cancelled', 'The build was stopped.')
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
-  if (state !== 'stopped') return { state, steps, detail, downServices }
+  if (state !== 'stopped') return { state, steps, detail, downServices, revision }
   if (wasAccepted && canDetach())
     return { state: 'detached', steps, detail: 'Docker accepted the changes and will continue to apply them' }
   if (deadline.aborted && !terminal.interrupt.aborted)
-    return { state: 'timedOut', steps, detail: `${lastProgress}. ${detail}` }
-  return { state, steps, detail }
+    return { state: 'timedOut', steps, detail: `${lastProgress}. ${detail}`, revision }
+  return { state, steps, detail, revision }
 }

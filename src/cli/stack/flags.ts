@@ -71,6 +71,7 @@ const deployFlags: readonly Flag[] = [
   { name: 'detach', short: 'd', help: 'exit once Docker has accepted the changes' },
   { name: 'quiet', short: 'q', help: 'print only warnings and errors' },
 ]
+const rollbackFlag: Flag = { name: 'rollback-on-failure', help: 'roll back a failed deploy without asking' }
 const commandFlags: readonly Flag[] = [
   { name: 'no-tty', short: 'T', help: 'use pipes instead of a terminal' },
   { name: 'user', short: 'u', value: 'USER', help: 'run the command as this user' },
@@ -81,7 +82,7 @@ const commandFlags: readonly Flag[] = [
 ]
 const indexFlag: Flag = { name: 'index', value: 'NUMBER', help: 'replica, if the service has several' }
 export const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
-  up: [...upFlags, ...deployFlags, ...commonFlags],
+  up: [...upFlags, rollbackFlag, ...deployFlags, ...commonFlags],
   ps: [
     { name: 'all', short: 'a', help: 'no effect: stopped services are always listed' },
     { name: 'services', help: 'print only the services’ names' },
@@ -117,7 +118,7 @@ export const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
     ...commonFlags,
   ],
   plan: [...fileFlags, { name: 'exit-code', help: 'exit with code 2 if there are changes' }, ...commonFlags],
-  deploy: [...fileFlags, ...deployFlags, ...commonFlags],
+  deploy: [...fileFlags, rollbackFlag, ...deployFlags, ...commonFlags],
   history: [...projectFlags, ...commonFlags],
   rollback: [registryAuthFlag, ...conflictFlags, ...deployFlags, ...projectFlags, ...commonFlags],
   status: commonFlags,

@@ -2,7 +2,6 @@
 import { formatCode } from '../../shared/compose/builtImages.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { StackRevision } from '../../shared/model/swarm/stack.ts'
-import { shellLine } from '../../shared/text/shellQuote.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 import { formatTable } from './terminal.ts'
@@ -85,22 +84,6 @@ export async function findRollbackTarget(session: Session): Promise<StackRevisio
 /** Never throws, because the deploy has succeeded. */
 export const findLiveRevision = async (session: Session): Promise<StackRevision | undefined> =>
   (await readRevisions(session).catch(() => [])).find(({ outcome }) => outcome === 'converged')
-
-/** Names the revision, so that the command stays right after another deploy. */
-export async function suggestRollback(session: Session): Promise<void> {
-  const revisions = await readRevisions(session).catch(() => [])
-  // After a failed rollback, the default target is the revision that has just failed.
-  const previous = revisions.find(({ isPrevious, outcome }) =>
-    revisions[0]?.rollbackTo === undefined ? isPrevious : outcome === 'converged',
-  )
-  // A successful revision did not cause the outage, so a rollback would not help.
-  if (previous === undefined || revisions[0]?.outcome === 'converged') return
-  const { stack, host, hostKey, context, cluster, dataDir: data, keyFile } = session.options
-  const flags = Object.entries({ host, 'host-key': hostKey, context, cluster, data, 'key-file': keyFile })
-  const target = flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]))
-  const command = shellLine(['swarmdeck', 'rollback', stack, String(previous.number), ...target])
-  session.terminal.err(`To return to revision ${previous.number}, run: ${command}`)
-}
 
 async function readRevisions({ client, connectionId, options: { stack }, startDeadline }: Session) {
   const revisions = await client.stacks.revisions({ connectionId, stack }, { signal: startDeadline() })

@@ -73,7 +73,7 @@ test('after an automatic rollback, the result names what stays new, and the next
   expect(broken.deploy?.detail).toContain(
     `Rolled back: ${name}_web. Still on the new version: the migration ${name}_migrate and ${name}_worker`,
   )
-  expect(broken.err).not.toMatch(/is down|swarmdeck rollback/)
+  expect(broken.err).not.toContain('is down')
 
   const repeated = await run('up', 'broken')
   expect([repeated.code, repeated.item('migrate')?.verb]).toEqual([1, 'leave'])

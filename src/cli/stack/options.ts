@@ -138,6 +138,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     throw invalid('--host-key cannot be used with --cluster.')
   if (!valuesByFlag.has('cluster') && (valuesByFlag.has('data') || valuesByFlag.has('key-file')))
     throw invalid('--data and --key-file require --cluster.')
+  if (isOn('rollback-on-failure') && isOn('detach'))
+    throw invalid('--rollback-on-failure needs the deploy’s result, so it cannot be used with --detach.')
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
   const progress = parse('--progress', progressMode, lastValue('progress') ?? 'auto')
@@ -208,6 +210,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     exitCode: isOn('exit-code'),
     yes: isOn('yes'),
     detach: isOn('detach'),
+    rollbackOnFailure: isOn('rollback-on-failure'),
     quiet: isOn('quiet') || progress === 'quiet',
     /** If true, the plan and the progress have one line per change. */
     isBrief: verb === 'up' && (progress !== 'plain' || isOn('quiet')) && !isOn('dry-run'),

@@ -24,7 +24,11 @@ export interface Report {
   plan?: Pick<StackPlan, 'items' | 'builds' | 'findings' | 'dataRisks' | 'outageRisks'>
   deploy?: Pick<Operation, 'detail' | 'steps' | 'downServices'> & {
     readonly state: Operation['state'] | 'timedOut'
+    /** The ID of the deploy's revision. */
+    readonly revision?: string | undefined
   }
+  /** After a failed deploy. It has a plan and a result only if the rollback was attempted. */
+  rollback?: Report & { readonly command: string }
   failedTasks?: FailedTask[]
   health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>
   services?: (Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired' | 'nextRunAt'> & {

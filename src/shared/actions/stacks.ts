@@ -103,6 +103,8 @@ export const restoreStack = describeAction(
     stack: stackName,
     revision: z.string().min(1),
     plan: planId.optional(),
+    /** The ID of a failed revision. The rollback is refused if the stack has a newer one. */
+    replaces: z.string().min(1).optional(),
     /** By default, a project keeps its current domains. */
     domains: domainChanges.optional(),
     acceptDataLoss,

@@ -232,6 +232,8 @@ export const operation = z.object({
   failedServices: z.array(z.string()).optional(),
   /** The services that have no running task after a failed deploy. */
   downServices: z.array(z.string()).optional(),
+  /** The revision ID or app image that a deploy rolls out. */
+  version: z.string().optional(),
   /** The ID of a later operation that replaced this one's result, such as the rollback of a paused update. */
   supersededBy: z.string().optional(),
   /** Null if the operation cannot be undone, or can no longer be undone after a later operation. */

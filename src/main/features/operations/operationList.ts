@@ -97,8 +97,9 @@ export class OperationList implements Listed {
       failedServices,
       downServices,
       hasNodeFault,
+      version,
     }: PollStatus &
-      Pick<Operation, 'advice' | 'links'> &
+      Pick<Operation, 'advice' | 'links' | 'version'> &
       Partial<Pick<StepStatus, 'steps' | 'undo' | 'downServices'>>,
     error: AppError | null = null,
   ): void {
@@ -128,6 +129,7 @@ export class OperationList implements Listed {
       ...(failedServices !== undefined && { failedServices }),
       ...(downServices !== undefined && { downServices }),
       ...(links !== undefined && { links }),
+      ...(version !== undefined && { version }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,

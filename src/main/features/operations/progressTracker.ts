@@ -95,7 +95,7 @@ export class ProgressTracker {
       let journaledState = ''
       for await (const status of withSiteGuard(run(clusterAccess, signal), accepted.siteGuard, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, withAdvice(status, accepted))
+        this.#update(id, connectionId, { ...withAdvice(status, accepted), version: accepted.version?.() })
         const currentState = [
           ...status.steps.map((step) => step.state),
           ...(getUnrevertableChanges(accepted) ?? []),
@@ -152,7 +152,11 @@ export class ProgressTracker {
   }
 
   /** Saves the operation's status. When a deploy succeeds, also logs the URLs of its published ports. */
-  #update(id: string, connectionId: string, status: PollStatus | StepStatus): void {
+  #update(
+    id: string,
+    connectionId: string,
+    status: (PollStatus | StepStatus) & Pick<Operation, 'version'>,
+  ): void {
     const { clusters } = this.#deps
     // Omit the URLs in the demo, because its node addresses are not real.
     const urls =

@@ -140,6 +140,15 @@ export async function startDeploy(
   const requestedAtMs = clusterTime(state.info, turn.requestedAtMs)
   const before = (action.kind === 'stack.deploy' ? action.requested : undefined) ?? turn.preparation
   if (before !== undefined) assertLatestRequest(pendingPlan, { ...before, requestedAtMs }, tools)
+  const newest = pendingPlan.newestRevision
+  if (action.kind === 'stack.restore' && action.replaces !== undefined && action.replaces !== newest?.id)
+    throw new AppError(
+      'engine.conflict',
+      `${newest?.author} has since deployed revision ${newest?.number}.`,
+      {
+        hint: 'Check that revision before you roll back.',
+      },
+    )
   if (turn.preparation !== undefined && plan.builds !== undefined)
     throw new AppError('engine.conflict', `The files of ${plan.stack} changed during the build.`, {
       hint: 'Deploy again.',
@@ -148,7 +157,7 @@ export async function startDeploy(
     return prepareImages(pendingPlan, tools)
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
   const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
-  const isRepair = (pendingPlan.newestRevision?.outcome ?? 'converged') !== 'converged'
+  const isRepair = (newest?.outcome ?? 'converged') !== 'converged'
   // A deploy that changes nothing cannot break a site.
   const isIdle = plan.items.every(({ verb }) => verb === 'leave') && !pendingPlan.folderUpdates?.length
   const siteGuard =

@@ -1,11 +1,14 @@
 // Shows the steps of a running or finished deploy and the current state of the stack's services.
 import { Button } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { isBeforeTurn } from '../../../../shared/state/deployTurn.ts'
+import { findRevisionBeforeFailure } from '../../../../shared/state/failedRevision.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import { newObjectName } from '../../../../shared/model/swarm/stack.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
 import { address } from '../../../api/pageUrls.ts'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
@@ -28,6 +31,7 @@ import { OperationSteps } from '../../operations/OperationSteps.tsx'
 import { withoutShownError } from '../../operations/repeatedErrors.ts'
 import { LogText } from '../../apps/BuildLogPanel.tsx'
 import { serviceReason } from '../../services/serviceColumns.tsx'
+import { revisionsQuery } from '../../stackDrafts/initialStackSource.ts'
 import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
@@ -131,9 +135,12 @@ export function DeployProgress(props: DeployProgressProps) {
             Edit files
           </Button>
           {operation.state !== 'running' && operation.state !== 'converged' && (
-            <Button variant="default" size="md" onClick={onPlanAgain}>
-              Review and deploy
-            </Button>
+            <>
+              {operation.version && <RollBackButton stack={stack} operation={operation} />}
+              <Button variant="default" size="md" onClick={onPlanAgain}>
+                Review and deploy
+              </Button>
+            </>
           )}
           <Button size="md" component={Link} to={address.stack(connectionId, stack)}>
             Open {stack}
@@ -188,6 +195,24 @@ function describeOutcome(stack: string, operation: Operation): string {
   if (operation.state !== 'running') return 'This deploy did not start.'
   const isBuilding = operation.steps.some(({ state, facts }) => state === 'running' && facts?.isBuild)
   return isBuilding ? 'The images are being prepared.' : 'This deploy is queued.'
+}
+
+/** Opens the rollback's plan, unless the stack has a newer revision or Docker has rolled everything back. */
+function RollBackButton({ stack, operation }: { readonly stack: string; readonly operation: Operation }) {
+  const { connectionId, version, state } = operation
+  const revisions = useQuery(revisionsQuery(useClient(), connectionId, stack)).data ?? []
+  const target = revisions[0]?.id === version ? findRevisionBeforeFailure(revisions) : undefined
+  if (target === undefined || (state === 'rolledBack' && target.live === 'all')) return null
+  return (
+    <Button
+      variant="default"
+      size="md"
+      component={Link}
+      to={address.restoreStack(connectionId, stack, target.id)}
+    >
+      Roll back to {target.number}…
+    </Button>
+  )
 }
 
 function StopButton({ operation }: { readonly operation: Operation }) {
