@@ -170,7 +170,7 @@ export async function contextFromFolder(
 }
 
 /** A link that has replaced the file is not followed, because it could lead out of the context. */
-async function* readLocalFile(path: string, size: number): AsyncGenerator<Uint8Array> {
+export async function* readLocalFile(path: string, size: number): AsyncGenerator<Uint8Array> {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW)
   if (size > MAX_SYNC_READ_BYTES) yield* createReadStream('', { fd, highWaterMark: MAX_SYNC_READ_BYTES })
   else

@@ -28,6 +28,7 @@ export {
   loadIntoMemory,
   getSubcontext,
   readContextFile,
+  readLocalFile,
   withFile,
   type BuildContext,
 } from './buildContext.ts'

@@ -1,5 +1,5 @@
 // Hashes a mounted folder that is too large for a stack's files. A deploy reads its content from disk as it sends it.
-import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs'
+import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import {
   digestManifest,
   MAX_FOLDER_BYTES,
@@ -15,10 +15,6 @@ const CHUNK_BYTES = 1024 ** 2
 const MAX_RECENT_MANIFESTS = 8
 /** By digest. A plan follows the read of its files, so it need not hash or clone them again. */
 export const recentManifests = new Map<string, Manifest>()
-
-export async function* readLocalFile(path: string): AsyncGenerator<Uint8Array> {
-  yield* createReadStream(path)
-}
 
 function* readChunks(path: string, buffer: Buffer): Generator<Buffer> {
   const file = openSync(path, 'r')

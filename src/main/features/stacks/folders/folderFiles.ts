@@ -9,7 +9,8 @@ import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { isInsideFolder } from '../../../core/platform/paths.ts'
-import { hashFolder, readLocalFile, recentManifests } from '../files/largeFolder.ts'
+import { readLocalFile } from '../../images/index.ts'
+import { hashFolder, recentManifests } from '../files/largeFolder.ts'
 import { createMountLister, type MountedFile } from '../files/listMount.ts'
 
 type Read = (path: string) => AsyncIterable<Uint8Array>
@@ -93,7 +94,7 @@ export async function openLargeFolder(
         return work((path) => {
           const realPath = realPaths.get(path)
           if (realPath === undefined) throw folderChangedError(folder)
-          return readLocalFile(realPath)
+          return readLocalFile(realPath, manifest.get(path)?.size ?? 0)
         })
       }),
   }

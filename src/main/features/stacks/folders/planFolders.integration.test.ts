@@ -257,6 +257,21 @@ describe('a folder with more files than a stack can have', { tags: ['git', 'linu
     expect(swarm.state.sentBytes).toBeLessThan(50_000)
   })
 
+  test('is not read through a link that has replaced a file', async () => {
+    const { repository } = createFolderSwarm({ ...compose(), 'www/a.php': 'a1', ...libraryFiles(500, 'x') })
+    const [git, { signal }] = [{ env: process.env }, new AbortController()]
+    const { source } = await readRepository({ url: repository.url, ref: '', path: '' }, git, signal)
+    const local = { ...source, git: undefined, origin: { folder: repository.url } }
+    const files = await openLargeFolder({ source: local, git, mayReadFolder: true }, 'www', 'tracked', signal)
+    const reading = files?.open(signal, (read) => {
+      writeFiles(repository.url, { key: 'a1' })
+      rmSync(join(repository.url, 'www/a.php'))
+      symlinkSync(join(repository.url, 'key'), join(repository.url, 'www/a.php'))
+      return Array.fromAsync(read('a.php'))
+    })
+    await expect(reading).rejects.toThrow(/ELOOP/)
+  })
+
   test('is not read from outside of its commit', async () => {
     const { repository } = createFolderSwarm({ ...compose(), ...libraryFiles(500, 'x') })
     const [git, { signal }] = [{ env: process.env }, new AbortController()]
