@@ -1,4 +1,5 @@
 // Provides the content of a mounted folder: from the stack's files, or else from the project's folder or commit.
+import { createHash } from 'node:crypto'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, parse, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
@@ -91,10 +92,16 @@ export async function openLargeFolder(
     open: (each, work) =>
       withFiles(each, (files) => {
         const realPaths = new Map(files.map(({ name, realPath }) => [name, realPath]))
-        return work((path) => {
-          const realPath = realPaths.get(path)
-          if (realPath === undefined) throw folderChangedError(folder)
-          return readLocalFile(realPath, manifest.get(path)?.size ?? 0)
+        return work(async function* (path) {
+          const [realPath, planned] = [realPaths.get(path), manifest.get(path)]
+          if (realPath === undefined || planned === undefined) throw folderChangedError(folder)
+          // A read-only copy is named after the planned content, and nothing checks it on the node.
+          const hash = createHash('md5')
+          for await (const chunk of readLocalFile(realPath, planned.size)) {
+            hash.update(chunk)
+            yield chunk
+          }
+          if (hash.digest('hex') !== planned.hash) throw folderChangedError(folder)
         })
       }),
   }

@@ -1,6 +1,7 @@
 // Takes a mounted folder from a Git checkout to its volume, with the real scripts.
 import { chmodSync, cpSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { libraryFiles } from '../../../../testing/compose/siteProject.ts'
 import { needs } from '../../../../testing/platform/needs.ts'
@@ -257,17 +258,25 @@ describe('a folder with more files than a stack can have', { tags: ['git', 'linu
     expect(swarm.state.sentBytes).toBeLessThan(50_000)
   })
 
+  test('is not copied read-only if a file changes after the plan, but keeps its size', async () => {
+    const files = { ...compose('volumes: [./www:/site:ro]'), 'www/a.php': 'a1', ...libraryFiles(500, 'x') }
+    const swarm = createFolderSwarm(files)
+    const afterPlan = () => writeFiles(swarm.repository.url, { 'www/a.php': 'a2' })
+    await expect(swarm.deploy({ afterPlan })).rejects.toThrow(/changed after they were read/)
+    expect((await swarm.deploy()).fills).toHaveLength(1)
+  })
+
   test('is not read through a link that has replaced a file', async () => {
     const { repository } = createFolderSwarm({ ...compose(), 'www/a.php': 'a1', ...libraryFiles(500, 'x') })
     const [git, { signal }] = [{ env: process.env }, new AbortController()]
     const { source } = await readRepository({ url: repository.url, ref: '', path: '' }, git, signal)
-    const local = { ...source, git: undefined, origin: { folder: repository.url } }
+    const local = { ...source, git: undefined, origin: { folder: repository.url, home: '' } }
     const files = await openLargeFolder({ source: local, git, mayReadFolder: true }, 'www', 'tracked', signal)
     const reading = files?.open(signal, (read) => {
       writeFiles(repository.url, { key: 'a1' })
       rmSync(join(repository.url, 'www/a.php'))
       symlinkSync(join(repository.url, 'key'), join(repository.url, 'www/a.php'))
-      return Array.fromAsync(read('a.php'))
+      return buffer(read('a.php'))
     })
     await expect(reading).rejects.toThrow(/ELOOP/)
   })
