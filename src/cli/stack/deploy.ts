@@ -44,11 +44,7 @@ export async function deploy(
   const attempt = await applyPlan(session, plan, request)
   if (attempt.kind === 'ended') {
     const code = await showResult(session, plan, attempt, report, request)
-    const replaces = attempt.result.revision
-    if (code !== 0 && replaces !== undefined && request.replaces === undefined)
-      await recover(session, attempt.result, report, (next, planRollback, rollback, rollbackTarget) =>
-        deploy(next, planRollback, rollback, { rollbackTarget, replaces }),
-      )
+    if (code !== 0 && attempt.result.revision && !request.replaces) await recover(session, report, deploy)
     return code
   }
   session.terminal.err({ text: `${attempt.message} Review the new plan.`, color: 'yellow' })

@@ -4,6 +4,7 @@ import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts
 import { asAppError } from '../../shared/rpc/dispatch.ts'
 import { findRevisionBeforeFailure } from '../../shared/state/failedRevision.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
+import type { deploy } from './deploy.ts'
 import { formatFinding } from './formatPlan.ts'
 import { canConfirm, planRollback } from './plan.ts'
 import type { Report } from './report.ts'
@@ -13,75 +14,51 @@ import { withTerminalHints } from './terminalHints.ts'
 /** Ctrl+C has already aborted the session's deadline, and the user is waiting for the exit. */
 const INTERRUPTED_TIMEOUT_MS = 3000
 
-type RollBack = (
-  session: Session,
-  createPlan: () => Promise<StackPlan>,
-  report: Report,
-  target: StackRevision,
-) => Promise<unknown>
-
-export async function recover(
-  failed: Session,
-  result: NonNullable<Report['deploy']>,
-  report: Report,
-  rollBack: RollBack,
-): Promise<void> {
+/** @param run is passed in, because `deploy` calls this function */
+export async function recover(failed: Session, report: Report, run: typeof deploy): Promise<void> {
   const { client, connectionId, options, terminal } = failed
-  const { stack } = options
+  const { stack, rollbackOnFailure } = options
+  const { revision: replaces, state } = report.deploy ?? {}
   const isInterrupted = terminal.interrupt.aborted
   const signal = isInterrupted ? AbortSignal.timeout(INTERRUPTED_TIMEOUT_MS) : failed.startDeadline()
   const revisions = await client.stacks.revisions({ connectionId, stack }, { signal }).catch(() => [])
+  const skip = (reason: string) => terminal.err(`Not rolling back, because ${reason}.`)
   const [newest] = revisions
-  if (newest === undefined)
-    return terminal.err(`The history could not be read. To go back, see swarmdeck history ${stack}.`)
-  if (newest.id !== result.revision)
-    return terminal.err(
-      `Not rolling back, because ${newest.author} has since deployed revision ${newest.number}.`,
-    )
+  if (newest === undefined) return skip('the history could not be read')
+  if (newest.id !== replaces) return skip(`${newest.author} has since deployed revision ${newest.number}`)
+  const target = findRevisionBeforeFailure(revisions)
+  if (target === undefined) return rollbackOnFailure ? skip('no earlier release would help') : undefined
   // The overrides of the deploy do not apply to its rollback.
   const session: Session = {
     ...failed,
     options: { ...options, yes: false, fileChoices: {} },
-    terminal: { ...terminal, confirm: options.rollbackOnFailure ? null : terminal.confirm },
+    terminal: { ...terminal, confirm: rollbackOnFailure ? null : terminal.confirm },
   }
-  const target = findRevisionBeforeFailure(revisions)
-  const planning = target && !isInterrupted ? planRollback(session, target) : undefined
-  const plan = await planning?.catch(() => undefined)
-  if (target === undefined || (plan && !changesServices(plan))) {
-    const reason = target
-      ? `the services still run revision ${target.number}`
-      : 'no earlier release would help'
-    return options.rollbackOnFailure ? terminal.err(`Not rolling back, because ${reason}.`) : undefined
-  }
+  const plan = isInterrupted ? undefined : await planRollback(session, target).catch(() => undefined)
+  if (plan && !changesServices(plan))
+    return rollbackOnFailure ? skip(`the services still run revision ${target.number}`) : undefined
   const rollback: Report['rollback'] = { revision: target, command: formatCommand(failed, target) }
   report.rollback = rollback
   terminal.err(`To return to revision ${target.number}, run: ${rollback.command}`)
-  const isWanted = options.rollbackOnFailure || (canConfirm(failed) && options.verb !== 'rollback')
-  if (!isWanted || planning === undefined || result.state === 'superseded')
+  const isWanted = rollbackOnFailure || (canConfirm(failed) && options.verb !== 'rollback')
+  if (!isWanted || isInterrupted || state === 'superseded')
     return terminal.err(...listMigrations(plan).map(({ message }) => `Note: ${message}`))
-  try {
-    if (options.rollbackOnFailure) await assertNoDatabaseDowngrade(session, await planning)
-    const plans = [planning]
-    const createPlan = () => plans.pop() ?? planRollback(session, target)
-    await rollBack(session, createPlan, rollback, target)
-  } catch (error) {
-    rollback.error = withTerminalHints(asAppError(error, 'rollback').toData())
-    const { code, message } = rollback.error
-    // The options that a refusal names would have no effect on this command.
-    const hint =
-      code === 'engine.conflict' ? rollback.error.hint : 'To decide yourself, run the command above.'
-    if (code !== 'cancelled') terminal.err(formatFinding({ message, hint, severity: 'error', place: null }))
+  const plans = [plan]
+  const createPlan = async () => {
+    const next = plans.pop() ?? (await planRollback(session, target))
+    if (rollbackOnFailure) await assertNoDatabaseDowngrade(session, next)
+    return next
   }
-  const outcome =
-    rollback.deploy === undefined ? `${stack} was not rolled back` : 'its rollback did not succeed'
-  terminal.err(
-    rollback.deploy?.state === 'converged'
-      ? {
-          text: `The deploy failed, and ${stack} was rolled back to revision ${target.number}.`,
-          color: 'yellow',
-        }
-      : { text: `The deploy failed, and ${outcome}.`, color: 'red' },
-  )
+  await run(session, createPlan, rollback, { rollbackTarget: target, replaces }).catch((error: unknown) => {
+    const { code, message } = (rollback.error = withTerminalHints(asAppError(error, 'rollback').toData()))
+    // A refusal's hint names options that would have no effect on this command.
+    const hint = code === 'engine.conflict' ? rollback.error.hint : 'To decide, run the command above.'
+    if (code !== 'cancelled') terminal.err(formatFinding({ message, hint, severity: 'error', place: null }))
+  })
+  const isDone = rollback.deploy?.state === 'converged'
+  const outcome = isDone ? `was rolled back to revision ${target.number}` : 'was not rolled back'
+  const text = rollback.deploy && !isDone ? 'so did its rollback' : `${stack} ${outcome}`
+  terminal.err({ text: `The deploy failed, and ${text}.`, color: isDone ? 'yellow' : 'red' })
 }
 
 /** As in the rollback of an automatic deploy, a database's version never goes back without a review. */
