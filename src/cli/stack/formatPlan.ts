@@ -54,16 +54,9 @@ function formatField({ name, now, after, drift }: PlanField): Line {
 }
 
 /** The options that do what the window offers as buttons. */
-function listRemedies({
-  conflicts,
-  folderChoice,
-}: Pick<PlanFinding, 'conflicts' | 'folderChoice'>): string[] {
-  if (folderChoice !== undefined)
-    return [
-      `--choose ${shellQuote(`${folderChoice}=update`)}  # Update its tracked files in each deploy`,
-      `--choose ${shellQuote(`${folderChoice}=keep`)}  # Never change the files in its volume`,
-    ]
-  if (conflicts === undefined) return []
+function listRemedies({ conflicts, choices = [] }: Pick<PlanFinding, 'conflicts' | 'choices'>): string[] {
+  if (conflicts === undefined)
+    return choices.map(({ id, way, label }) => `--choose ${shellQuote(`${id}=${way}`)}  # ${label}`)
   const { folder, paths, canReplace } = conflicts
   const toOptions = (flag: string) =>
     (paths.length > MAX_NAMED_FILES ? [folder] : paths).map((path) => `${flag} ${shellQuote(path)}`).join(' ')
@@ -79,7 +72,7 @@ export function formatFinding({
   hint: advice,
   place,
   ...remedies
-}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place' | 'conflicts' | 'folderChoice'>): Line {
+}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place' | 'conflicts' | 'choices'>): Line {
   const location = place === null ? '' : ` (${place.file}:${place.line})`
   const hint = [advice, ...listRemedies(remedies)].filter(Boolean).join('\n')
   return {

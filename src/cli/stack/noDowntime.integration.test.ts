@@ -18,6 +18,7 @@ afterAll(() => demo.close())
 afterEach(() => vi.restoreAllMocks())
 
 const CHECK = 'healthcheck: { test: "true" }'
+const NO_CHECK = 'healthcheck: { disable: true }'
 
 function create(web: string, others = '') {
   count += 1
@@ -84,7 +85,7 @@ test('after an automatic rollback, the result names what stays new, and the next
 })
 
 test('a deploy that leaves a service down prints the command that brings it back', async () => {
-  const { run, runLine, name, target } = create('')
+  const { run, runLine, name, target } = create(NO_CHECK)
   expect((await run('up', '1')).codes).not.toContain('plan.downtime')
   expect((await run('up --dry-run', '1')).codes).not.toContain('plan.downtime')
   const broken = await run('up', 'broken')
@@ -101,7 +102,7 @@ test('a deploy that leaves a service down prints the command that brings it back
 })
 
 test('a first deploy that fails has no release to return to', async () => {
-  const { run } = create('')
+  const { run } = create(NO_CHECK)
   const { err } = await run('up', 'broken')
   expect(err).toContain('web is down.')
   expect(err).not.toContain('swarmdeck rollback')

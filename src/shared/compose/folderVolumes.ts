@@ -22,6 +22,10 @@ export const folderSnapshotLabel = 'swarmdeck.folder-snapshot'
 
 /** The ID of the choice that turns the updates of a folder's volume on (`update`) or off (`keep`). */
 export const folderChoiceId = (folder: string): string => `folders.${folder}`
+export const FOLDER_WAYS = [
+  { id: 'update', label: 'Update its tracked files in each deploy' },
+  { id: 'keep', label: 'Never change the files in its volume' },
+]
 
 export const FILES_LABEL_PREFIX = 'swarmdeck.files.'
 

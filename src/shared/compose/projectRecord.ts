@@ -20,6 +20,10 @@ export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
 export const FILES_FOLDER_CHOICE = 'filesFolder'
 /** The ID of the choice whose `text` has the paths of `up --env-file`, one in each line. */
 export const ENV_FILES_CHOICE = 'envFiles'
+/** The ID of the choice that is `off` if the service must not get a generated health check. */
+export const portCheckChoiceId = (service: string): string => `services.${service}.portCheck`
+/** The ID of the choice that is `on` if two tasks of the service may use its volumes during an update. */
+export const overlapChoiceId = (service: string): string => `services.${service}.overlap`
 /** Increase it if the same files are translated differently, so that a merge does not mistake that for an edit. */
 export const TRANSLATOR_VERSION = 3
 
@@ -73,6 +77,14 @@ const projectRoute = z.object({
   labels: z.record(z.string(), z.string()).default({}),
 })
 
+const upstream = z.object({
+  ports: z.array(position),
+  /** The proxies that resolve the service's name only when they start. */
+  cachedBy: z.array(z.string()).default([]),
+  /** True if such a proxy does not wait for the service, although it exits if the name does not resolve. */
+  isNeededAtOnce: z.stringbool().optional(),
+})
+
 const projectRecord = z.object({
   /** `files` means that they were uploaded or pasted. */
   origin: z.enum(['folder', 'git', 'files', 'conversion']),
@@ -106,6 +118,10 @@ const projectRecord = z.object({
   emptied: z.record(z.string(), z.record(z.string(), z.string())).default({}),
   /** The services whose Dockerfile has a `HEALTHCHECK`. */
   imageChecks: z.array(z.string()).default([]),
+  /** The services that are built from a message broker's image. */
+  builtBrokers: z.array(z.string()).default([]),
+  /** The services to which the project's nginx or Caddy forwards requests. */
+  upstreams: z.record(z.string(), upstream).default({}),
   /** The services with `pull_policy: always`. */
   alwaysPulled: z.array(z.string()).default([]),
   /** By service, the TCP ports from `ports`, `expose` and the Dockerfile. */

@@ -46,6 +46,8 @@ export type ContainerSpec = Fields<{
   Env: readonly string[]
   Dir: string
   User: string
+  Init: boolean
+  StopSignal: string
   StopGracePeriod: number
   Privileges: Fields<{ CredentialSpec: Fields<{ Config: string }> }>
   Mounts: readonly MountSpec[]

@@ -10,8 +10,7 @@ import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/ra
 import { draftToSpec, summarizeSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
 import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
-import { buildHealthCheck, type HealthCheck } from './healthCheck.ts'
-import type { ImageCapabilities } from './healthCheckSupport.ts'
+import { buildHealthCheck, type HealthCheck, type ImageCapabilities } from '../images/index.ts'
 import { readProxyVariables, withProxyVariables } from './proxyVariables.ts'
 import {
   noAddress,

@@ -50,8 +50,6 @@ export {
 } from './appSpec.ts'
 export { hasCanary, findService, canaryConflictError } from './canary/canary.ts'
 export { createBuildSecretStore } from './build/buildSecrets.ts'
-export { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
-export { detectImageCapabilities } from './healthCheckSupport.ts'
 export { recordInterruptedBuilds } from './build/recordBuild.ts'
 export type { AppTools } from './appTools.ts'
 export { stoppable } from './deploy/deployApp.ts'

@@ -3,7 +3,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { HELPER_IMAGES } from '../../core/images/helperImage.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
-import { detectImageCapabilities } from '../apps/index.ts'
+import { detectImageCapabilities } from '../images/index.ts'
 
 /**
  * Finds an image with a shell. If the node has none, pulls `needed`, because the node needs that image anyway.

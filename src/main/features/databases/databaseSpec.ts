@@ -12,14 +12,8 @@ import {
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
 import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
-import {
-  buildHealthCheck,
-  labelsOf,
-  getHealthTiming,
-  variablesOf,
-  withContainer,
-  withEnv,
-} from '../apps/index.ts'
+import { labelsOf, variablesOf, withContainer, withEnv } from '../apps/index.ts'
+import { buildHealthCheck, getHealthTiming } from '../images/index.ts'
 import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'

@@ -122,3 +122,18 @@ export function createImagesFeature(
   }
 }
 export { filesChangedError, isInGitFolder, readChecked } from './contextChecksums.ts'
+export {
+  buildHealthCheck,
+  buildStartupCheck,
+  getHealthTiming,
+  isPath,
+  isStartupCheck,
+  type HealthCheck,
+} from './healthCheck.ts'
+export {
+  detectImageCapabilities,
+  detectShell,
+  readImageConfig,
+  type ImageCapabilities,
+  type ImageConfig,
+} from './healthCheckSupport.ts'

@@ -38,6 +38,7 @@ import { mayBeSetupService, proposeRestartPolicy } from './service/setupServices
 import { adaptStartOrder } from './service/startOrder.ts'
 import { adaptUnrunnable } from './service/unrunnable.ts'
 import { dropNestedExtensions, dropUnsupportedKeys } from './service/unsupportedKeys.ts'
+import { findUpstreams, proposeUpdateChoices, runsBroker } from './service/updateChoices.ts'
 import { unquoteValues } from './service/values.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptNetwork, keepNetworksAttachable } from './topLevel/networks.ts'
@@ -106,6 +107,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     binds: new Map(),
     targets: new Map(),
     listensOn: {},
+    upstreams: {},
     mountRecord: { leftOut: {}, sources: {}, folders: {}, undecidedFolders: [], emptied: {} },
     unread: new Map(),
     mounted: new Map(),
@@ -156,6 +158,7 @@ function translateServices(top: RuleContext): void {
   for (const each of services) stack.listensOn[each.service ?? ''] = listContainerPorts(each)
   const possibleSetup = services.filter(mayBeSetupService)
   apply(expandMounts, adaptVolumesFrom, recordBinds)
+  if (!stack.conversion) Object.assign(stack.upstreams, findUpstreams(services))
   addDataFolders(stack)
   moveFolderChoices(stack)
   separateNamedVolumes(stack)
@@ -164,6 +167,7 @@ function translateServices(top: RuleContext): void {
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
   apply(labelBuiltDatabase)
   adaptEndpoints(services)
+  apply(proposeUpdateChoices)
   keepNetworksAttachable(top, services)
   apply((service) => proposeRestartPolicy(service, possibleSetup.includes(service)))
 }
@@ -223,6 +227,10 @@ function recordProject(top: RuleContext, variables: Record<string, string>, alwa
     ],
     ...top.stack.mountRecord,
     listensOn: top.stack.listensOn,
+    upstreams: top.stack.upstreams,
+    builtBrokers: builds.flatMap(([key]) =>
+      [top.stack.services.get(key) ?? []].flat().some(runsBroker) ? key : [],
+    ),
     alwaysPulled,
     routes: {},
     imageChecks: [...top.stack.services].flatMap(([key, each]) =>

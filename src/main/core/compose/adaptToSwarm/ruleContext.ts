@@ -115,6 +115,7 @@ export interface AdaptContext
   /** By service, the targets of all of its mounts. */
   readonly targets: Map<string, readonly string[]>
   readonly listensOn: ProjectRecord['listensOn']
+  readonly upstreams: ProjectRecord['upstreams']
   /** The fields of the project's record that describe its mounts. */
   readonly mountRecord: Pick<
     ProjectRecord,

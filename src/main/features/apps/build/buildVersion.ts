@@ -12,10 +12,11 @@ import {
   toUniqueTag,
   type BuildFunction,
   type DistributionResult,
+  detectImageCapabilities,
+  type ImageCapabilities,
 } from '../../images/index.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
-import { detectImageCapabilities, type ImageCapabilities } from '../healthCheckSupport.ts'
 import { prepareBuildContext } from './inspectSource.ts'
 import type { DeployPlan } from '../deploy/planDeploy.ts'
 import type { AppTools } from '../appTools.ts'

@@ -11,7 +11,7 @@ import type { AppResources, DeployApp } from '../appSpec.ts'
 import { findNetworks } from '../appNetworks.ts'
 import { findVolumes } from '../appVolumes.ts'
 import { findProxy } from '../../../core/proxy/findProxy.ts'
-import { getHealthTiming } from '../healthCheck.ts'
+import { getHealthTiming } from '../../images/index.ts'
 import { getPlannedProxy } from '../../stacks/index.ts'
 
 export type ResourceRequest = Pick<

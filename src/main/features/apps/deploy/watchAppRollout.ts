@@ -7,7 +7,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ProgressPoller } from '../../../core/actions/progressPoller.ts'
 import { watch, type StepProgress } from '../../../core/actions/steps.ts'
-import { isPath } from '../healthCheck.ts'
+import { isPath } from '../../images/index.ts'
 import { diagnosePort, watchPort, type PortProblem } from './watchPort.ts'
 
 export interface NewVersion {

@@ -57,7 +57,13 @@ async function startNewest(
   const state = await tools.clusterState(signal)
   const pendingPlan = await planNewest(
     { engine, state, logins, stacks, isReadOnly: false },
-    { ...request, source, isUnattended, secretBaseline: { changedKeys: changedSecrets } },
+    {
+      ...request,
+      source,
+      isUnattended,
+      isPrepared: turn.preparation !== undefined,
+      secretBaseline: { changedKeys: changedSecrets },
+    },
     signal,
   )
   try {

@@ -156,7 +156,10 @@ async function findNewNames(
  */
 export async function planNewest(
   context: PlanContext & SecretAccess,
-  request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended' | 'secretBaseline'>,
+  request: Pick<
+    PlanRequest,
+    'connectionId' | 'stack' | 'source' | 'isUnattended' | 'isPrepared' | 'secretBaseline'
+  >,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { stacks, state } = context

@@ -35,7 +35,15 @@ export interface PlannedBuild extends ImageBuild {
   readonly labels: Readonly<Record<string, string>>
 }
 
+/** A site's image, which must be on a node before the plan can choose its health check. */
+export interface PlannedPull {
+  readonly service: string
+  readonly image: string
+  readonly node: SwarmNode
+}
+
 export interface ImageWork {
+  readonly pulls?: readonly PlannedPull[]
   readonly builds: readonly PlannedBuild[]
   /** True if a node lacks an image or its label. */
   readonly needsCopies: boolean
@@ -46,6 +54,8 @@ interface BuiltImagesPlan extends ImageWork {
   readonly requests: StackRequests
   /** The cluster as it will be once the images are copied. */
   readonly state: ClusterState
+  /** The nodes that listed their images. */
+  readonly reachable: readonly SwarmNode[]
   readonly findings: readonly PlanFinding[]
 }
 
@@ -59,7 +69,7 @@ export async function planBuiltImages(
   const { engine, state, live, logins, imageCache } = deps
   const { services } = requests
   if (builds.length === 0 && services.every(({ spec }) => parseBuiltImage(imageOf(spec)) === null))
-    return { requests, state, builds: [], needsCopies: false, findings: [] }
+    return { requests, state, builds: [], needsCopies: false, reachable: [], findings: [] }
 
   const nodes = [...state.nodes.values()]
   const found = await readNodeImages(nodes, deps, signal)
@@ -119,6 +129,7 @@ export async function planBuiltImages(
   return {
     requests: { ...requests, services: services.map((each) => ({ ...each, spec: constrain(each.spec) })) },
     state: future,
+    reachable: nodes.filter(({ id }) => typeof found.get(id) === 'object'),
     builds: planned,
     needsCopies: existing.some(
       ({ label, holders, targets }) => targets.length > 0 || holders.some(({ labels }) => !(label in labels)),

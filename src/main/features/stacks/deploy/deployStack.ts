@@ -20,6 +20,8 @@ import { clusterTime } from '../../../core/state/clusterState.ts'
 import { markGenerated } from '../removal/generatedObjects.ts'
 import { withUnusedRemoved } from '../removal/removeUnused.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
+import { createPullStep } from '../build/pullStep.ts'
+import { TASK_DEFAULT_FIELD } from '../plan/updateDefaults.ts'
 import { toProxySteps } from '../domains/proxySetupStep.ts'
 import { withPrunedBuilds } from '../build/pruneBuilds.ts'
 
@@ -72,14 +74,17 @@ export function deployPlan(
 
 const prepareImages = (pending: PendingPlan, tools: StackActionTools): Preparation => ({
   kind: 'preparation',
-  steps: createImageSteps(pending, tools),
+  steps: [
+    ...createImageSteps(pending, tools),
+    ...(pending.images?.pulls ?? []).map((each) => createPullStep(each, tools)),
+  ],
   revision: pending.newestRevision?.id,
 })
 
 async function refreshPlan(
   pending: PendingPlan,
   { hasWaited, preparation }: Turn,
-  { stacks }: StackActionTools,
+  { stacks, addAdvice }: StackActionTools,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { id, connectionId, stack } = pending.plan
@@ -88,7 +93,7 @@ async function refreshPlan(
   const planned = pending.newestRevision
   if (!hasWaited && newest?.id === planned?.id && planned?.outcome !== 'running') return pending
   const builds = preparation && pending.plan.builds
-  const next = await pending.planAgain?.(signal, builds !== undefined)
+  const next = await pending.planAgain?.(signal, preparation !== undefined)
   const built = builds?.flatMap(({ services }) => services.map((key) => scopedName(stack, key))) ?? []
   if (next !== undefined) stacks.plans.drop(next.plan.id)
   // A removal adds no revision, and a build does not hold the lock.
@@ -107,6 +112,10 @@ async function refreshPlan(
         : `${newest.author} deployed revision ${newest.number} of ${stack} after the plan was made.`,
       { hint: 'Create a new plan to see what the deploy would change now.', details: { planChanged: true } },
     )
+  // The first plan could only predict whether a new image allows a health check.
+  for (const { code, message, hint } of next.plan.findings)
+    if (code === 'plan.downtime' && !pending.plan.findings.some((each) => each.message === message))
+      addAdvice?.({ text: `${message} ${hint}`, isImmediate: true })
   stacks.plans.drop(id)
   return { ...next, isUnreviewed: pending.isUnreviewed }
 }
@@ -118,11 +127,13 @@ const hasServices = ({ plan }: PendingPlan): boolean =>
 const listChanges = ({ plan }: PendingPlan, built: readonly string[]): string =>
   JSON.stringify([
     plan.folders,
-    plan.items.map(({ kind, name, verb, fields }) =>
-      kind === 'service' && built.includes(name)
+    plan.items.map(({ kind, name, verb, fields: all }) => {
+      // The image decides what replaces a removed setting.
+      const fields = all.filter((each) => !TASK_DEFAULT_FIELD.test(each.name))
+      return kind === 'service' && built.includes(name)
         ? [name, verb === 'create', fields.filter((each) => !BUILT_FIELD.test(each.name))]
-        : [kind, name, verb, fields],
-    ),
+        : [kind, name, verb, fields]
+    }),
   ])
 
 /** Call this only within `deployInTurn`. */
@@ -177,6 +188,7 @@ export async function startDeploy(
     },
     { engine, signal },
   )
+  if (turn.preparation === undefined && images?.pulls?.length) return prepareImages(pendingPlan, tools)
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))

@@ -8,7 +8,7 @@ import { folderOf, relativeToRoot, resolveInFolder } from '../../../core/compose
 import { ProjectFiles } from '../../../core/compose/resolve/projectReader.ts'
 import { resolveProject } from '../../../core/compose/resolve/resolveProject.ts'
 import { expandPath } from '../../../core/compose/resolve/scope.ts'
-import { findBuildFiles, findReferences, parseComposeRoot } from './referencedFiles.ts'
+import { findBuildFiles, findProxyConfigs, findReferences, parseComposeRoot } from './referencedFiles.ts'
 import type { StackFileReader } from './stackFileReader.ts'
 
 /** Only YAML files are accepted as Compose files, so that an import cannot be pointed at an arbitrary file. */
@@ -29,9 +29,10 @@ export async function readReferencedFiles(
   const { lookup } = variablesOf(source, { variables: {} })
   const files = new ProjectFiles((path) => reader.get(path))
   const tried = new Set(compose)
+  const toKey = (path: string) => relativeToRoot(root, resolveInFolder(folderOf(compose[0] ?? ''), path))
+  const readText = (path: string) => reader.get(toKey(path))?.text ?? ''
   const read = async (paths: readonly string[], role: Parameters<typeof reader.readOptional>[1]) => {
-    for (const path of paths)
-      await reader.readOptional(relativeToRoot(root, resolveInFolder(folderOf(compose[0] ?? ''), path)), role)
+    for (const path of paths) await reader.readOptional(toKey(path), role)
   }
   /** An included file can include others, so this repeats until no new file is needed. */
   const resolve = async (paths: readonly string[]): Promise<Record<string, unknown>> => {
@@ -59,5 +60,6 @@ export async function readReferencedFiles(
     await read(findReferences(document, (text) => expandPath({ lookup }, text, lookup('PWD'))).files, 'file')
     await read(findBuildFiles(document, expand), 'build')
     await read(findReferences(document, expand).mounts, 'mount')
+    await read(findProxyConfigs(document, expand, readText), 'mount')
   }
 }

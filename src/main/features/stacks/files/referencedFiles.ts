@@ -2,7 +2,8 @@
 import { posix } from 'node:path'
 import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import { listDockerfileNames } from '../../../core/compose/dockerfileStages.ts'
+import { listDockerfileNames, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
+import { listProxyConfigSources } from '../../../core/compose/proxyConfig.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
 import { getPath, isRecord, textOf } from '../../../../shared/util/json.ts'
 
@@ -67,17 +68,30 @@ export function findReferences(root: Record<string, unknown>, expand: Expand): R
 }
 
 /** Returns the Dockerfiles and ignore files, which show what the built images contain. */
-export function findBuildFiles(root: Record<string, unknown>, expand: Expand): string[] {
-  return values(root['services']).flatMap((service) => {
+export const findBuildFiles = (root: Record<string, unknown>, expand: Expand): string[] =>
+  listBuilds(root, expand).flatMap(({ dockerfile, toPaths }) =>
+    toPaths([...listDockerfileNames(dockerfile), `${dockerfile}.dockerignore`, '.dockerignore']),
+  )
+
+/** Returns the files and folders that a Dockerfile copies into a proxy's configuration. */
+export const findProxyConfigs = (root: Record<string, unknown>, expand: Expand, read: Expand): string[] =>
+  listBuilds(root, expand).flatMap(({ dockerfile, target, toPaths }) => {
+    const text = toPaths(listDockerfileNames(dockerfile)).map(read).find(Boolean) ?? ''
+    return toPaths(listProxyConfigSources(readDockerfileStages(text, target)))
+  })
+
+const listBuilds = (root: Record<string, unknown>, expand: Expand) =>
+  values(root['services']).flatMap((service) => {
     const written = getPath(service, 'build')
     if (!written) return []
     const build = isRecord(written) ? written : { context: written }
-    const [context, dockerfile] = [textOf(build['context']), textOf(build['dockerfile']) || 'Dockerfile']
-    return [...listDockerfileNames(dockerfile), `${dockerfile}.dockerignore`, '.dockerignore']
-      .map((name) => posix.join(expand(context), expand(name)))
-      .filter((path) => !/^[/~]|[$:\0]/.test(path))
+    const toPaths = (names: readonly string[]) =>
+      names
+        .map((name) => posix.join(expand(textOf(build['context'])), expand(name), '.'))
+        .filter((path) => !/^[/~]|[$:\0]/.test(path))
+    const dockerfile = textOf(build['dockerfile']) || 'Dockerfile'
+    return { dockerfile, target: expand(textOf(build['target'])), toPaths }
   })
-}
 
 /** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */
 export function parseComposeRoot(text: string): Record<string, unknown> {

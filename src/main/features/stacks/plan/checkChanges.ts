@@ -10,6 +10,7 @@ import { findLostEdits } from '../fileSync/folderEdits.ts'
 import { findOrderProblems } from '../startOrder/findOrderProblems.ts'
 import type { StackChanges } from './compareStack.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
+import { describeUpdates } from './describeUpdates.ts'
 import { findNetworkConflicts } from './findNetworkConflicts.ts'
 import { findRetriedServices } from './findRetriedServices.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
@@ -19,7 +20,6 @@ import type { ObservedSwarm } from './observeSwarm.ts'
 import * as checks from './planChecks.ts'
 import { toAddressPool } from './planNetworks.ts'
 import { proposeDeploy } from './planServices.ts'
-import { findDowntime } from './updateDefaults.ts'
 
 export async function checkChanges(
   changes: StackChanges,
@@ -80,7 +80,7 @@ export async function checkChanges(
       ...listFindings(changes, observed, preflight, options),
       ...(options.rollbackTarget ? [] : findLostEdits(items, observed.liveRevisions, options)),
       ...[...options.findings, ...folderFindings].filter((each) => !isReported(each)),
-      ...findDowntime(services, observed),
+      ...describeUpdates(services, { ...observed, images: changes.images }),
       ...checks.findOrphanedServices(keptOrphans, options.prune),
     ],
   }

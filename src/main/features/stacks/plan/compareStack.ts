@@ -17,6 +17,7 @@ import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { collectDigests, planOrphanedService, planServices } from './planServices.ts'
 import { planVolumes } from './planVolumes.ts'
+import { readImageFacts } from './readImageFacts.ts'
 
 export type StackChanges = Awaited<ReturnType<typeof compareStack>>
 
@@ -49,7 +50,9 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     existing === null ? [] : { id: existing.id, current: imageOf(existing.spec), requested: imageOf(spec) },
   )
   const localBuilds = await compareLocalBuilds(imageChanges, deps, deps.signal)
-  const compared = localBuilds.size === 0 ? draft : planServices({ ...input, builds: localBuilds })
+  const rebuilt = localBuilds.size === 0 ? draft : planServices({ ...input, builds: localBuilds })
+  const { images, pulls } = await readImageFacts(rebuilt, observed, deps, options)
+  const compared = images.size === 0 ? rebuilt : planServices({ ...input, builds: localBuilds, images })
   const migrations = await planMigrations(compared, options, deps, deps.signal)
   const services = migrations.services.map((each) =>
     rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
@@ -99,6 +102,8 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
       }),
     })),
     localBuilds,
+    images,
+    pulls,
     removed,
     keptOrphans: keptOrphans.map(({ name }) => name),
     findings: {

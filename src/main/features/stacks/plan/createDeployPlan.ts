@@ -99,7 +99,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
     listedNetworks: observed.requests.networks.filter((each) => !networks.desired.includes(each)),
     objects: changes.objects,
     services,
-    images: { builds: built.builds, needsCopies: built.needsCopies },
+    images: { builds: built.builds, needsCopies: built.needsCopies, pulls: changes.pulls },
     folders,
     fills: changes.fills,
     folderUpdates: changes.folderUpdates,

@@ -98,8 +98,8 @@ export interface PendingPlan {
   /** The stack's newest revision at planning time. */
   readonly newestRevision?: StackRevision | undefined
   readonly rollbackTarget?: StackRevision | undefined
-  /** Repeats the request that created this plan. `isBuilt` means that its `rebuild` has been done. */
-  readonly planAgain?: (signal: AbortSignal, isBuilt?: boolean) => Promise<PendingPlan>
+  /** Repeats the request that created this plan. `isPrepared` means that its builds and pulls have run. */
+  readonly planAgain?: (signal: AbortSignal, isPrepared?: boolean) => Promise<PendingPlan>
   /** See `unreviewed` in the contract of `stacks.plan`. */
   readonly isUnreviewed?: boolean | undefined
 }

@@ -141,7 +141,7 @@ export function stackPlanHandlers({
     plan: (request, call) => {
       const loader = createStackLoader()
       return planRepeatably(
-        async (signal, isBuilt) => {
+        async (signal, isPrepared) => {
           const { source, lost } = withInheritedVariables(request.source, stacks)
           const context = await getPlanContext(request.connectionId, signal)
           const connection = clusters.connection(request.connectionId)
@@ -163,7 +163,8 @@ export function stackPlanHandlers({
               secretBaseline,
               createFolders,
               mayReadFolder,
-              rebuild: request.rebuild && !isBuilt,
+              rebuild: request.rebuild && !isPrepared,
+              isPrepared,
               replacement,
               loader,
             },

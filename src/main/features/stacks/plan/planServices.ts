@@ -32,7 +32,8 @@ import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.
 import type { LookedUpImage } from './lookUpImages.ts'
 import { withSameBuild } from '../build/sameBuild.ts'
 import { getRedeployEffect } from './redeployImpact.ts'
-import { isAddedDefault, withUpdateDefaults, type UpdateFacts } from './updateDefaults.ts'
+import type { UpdateFacts } from './sites.ts'
+import { omitDefaults, withUpdateDefaults } from './updateDefaults.ts'
 
 export type ComparedService = DesiredService & PlannedService
 
@@ -57,6 +58,7 @@ export function planServices({
   resolveModeFor,
   state,
   record,
+  images,
   hasCredentials,
   isUnattended = false,
   imagesToRenew = new Set(),
@@ -73,6 +75,7 @@ export function planServices({
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const ids = { secrets: idsOf(live.secrets), configs: idsOf(live.configs) }
   const nodes = [...state.nodes.values()]
+  const facts = { record, state, live, images }
   return requests.services.map(({ key, name, spec: requested }) => {
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)
@@ -95,7 +98,8 @@ export function planServices({
     const body = withSameBuild(existing?.spec ?? {}, resolved)
     const isRebuilt = existing !== null && builds.get(existing.id) === 'rebuilt'
     const forced = isRebuilt ? forceUpdate(existing.spec, body) : body
-    const desired = withUpdateDefaults({ key, name, spec: forced, live: existing }, { record, state, live })
+    const service = { key, name, spec: forced, live: existing }
+    const desired = withUpdateDefaults(service, facts)
     const spec = restartStuckUpdate(existing?.spec ?? {}, desired, liveTasks.get(existing?.id ?? '') ?? [])
     const context = {
       networks: networkNames(live.networks),
@@ -131,7 +135,7 @@ export function planServices({
       hasOutdatedPlacement(current, liveTasks.get(current?.id ?? '') ?? []) && !plan(false).item.restarts
     const change = plan(renewsCredentials && !defersCredentials)
     const rebuild = isRebuilt && { isRebuilt, note: `${image} has a new build. ${change.item.note}` }
-    const fields = change.item.fields.filter((each) => !isAddedDefault(each, body))
+    const fields = omitDefaults(change.item.fields, service, facts)
     return {
       ...change,
       item: { ...change.item, fields, ...rebuild },

@@ -202,7 +202,14 @@ test('changed files fail the deploy until the user chooses whether the volume ge
   }
   const undecided = 'undecidedFolders: [site]'
   expect(check(undecided, ['site/b.php'], [file('a.php')])).toMatchObject([
-    { severity: 'error', code: 'plan.volumeStale', folderChoice: 'folders.site' },
+    {
+      severity: 'error',
+      code: 'plan.volumeStale',
+      choices: [
+        { id: 'folders.site', way: 'update' },
+        { id: 'folders.site', way: 'keep' },
+      ],
+    },
   ])
   expect(check('', ['site/b.php'], [file('a.php')])).toEqual([])
   // Version 0.4 wrote these labels for the same files.

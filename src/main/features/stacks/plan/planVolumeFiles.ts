@@ -20,6 +20,7 @@ import {
   nameFromPath,
 } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import {
+  FOLDER_WAYS,
   folderChoiceId,
   folderCopyLabel,
   folderLabel,
@@ -49,7 +50,7 @@ type Unfilled = NonNullable<ProposedService['unfilledVolumes']>[number]
 type Source = Pick<StackSource, 'files' | 'compose' | 'listings'> & {
   readonly folders: ReadonlyMap<string, ProjectFolder>
 }
-type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'folderChoice'>
+type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'choices'>
 type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
 
 /** A volume that stands for a mounted folder. */
@@ -342,9 +343,11 @@ function checkDigests(volume: FolderVolume, current: readonly string[]): Problem
     code: 'plan.volumeStale',
     message: `The folder ${volume.folder} has changed, but the volume ${volume.item.name} keeps the old files.`,
     hint: canChoose
-      ? 'Choose “Change choices”, and decide whether deploys update its tracked files. The app’s own files stay either way.'
+      ? 'Decide whether deploys update its tracked files. The app’s own files stay either way.'
       : 'If the services need the new files, deploy the project from its folder or repository, or add “:ro” to the folder’s mounts.',
-    ...(canChoose && { folderChoice: folderChoiceId(volume.folder) }),
+    ...(canChoose && {
+      choices: FOLDER_WAYS.map(({ id, label }) => ({ id: folderChoiceId(volume.folder), way: id, label })),
+    }),
   }
 }
 

@@ -65,6 +65,8 @@ export interface PlanRequest extends DomainOptions {
   /** See the contract of `stacks.plan`. */
   readonly prepareStorage?: boolean | undefined
   readonly rebuild?: boolean | undefined
+  /** True once the deploy has tried to build and pull its images. */
+  readonly isPrepared?: boolean | undefined
   /** Whether builds may read the project's folder on this computer. */
   readonly mayReadFolder?: boolean
   readonly storageNodes?: StorageChoices | undefined

@@ -81,6 +81,13 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
     setShowsFiles(false)
     goTo(draft.translation === undefined ? { files: 'project' } : {})
   }
+  const choose = async (id: string, way: string) => {
+    const request = { connectionId, stack: name, draft, showsChoices: true }
+    const { source, translation } = (draft.translation ? draft : await readOrigin(client, request)) ?? draft
+    if (translation === undefined) return
+    const choices = { ...translation.choices, [id]: { way } }
+    onDraft({ ...draft, source, translation: { ...translation, choices } })
+  }
   // A plan hashes the folder's code, so it must also get the folder's other files.
   const readFolder = () =>
     void readOrigin(client, { connectionId, stack: name, draft }).then(
@@ -142,6 +149,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           blockedReason={blockedReason}
           onShow={showLocation}
           onSource={updateSource}
+          onChoose={canChoose ? (id, way) => void choose(id, way).catch(notifyError) : undefined}
           onReadAgain={isFromFolder ? readFolder : undefined}
           storageNodes={storageNodes}
           onStorageNodes={setStorageNodes}

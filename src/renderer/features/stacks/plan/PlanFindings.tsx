@@ -1,5 +1,5 @@
 // Lists a plan's errors, warnings and notes, each with a suggested fix and its location in the files.
-import { Button } from '@mantine/core'
+import { Button, Group } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { getFindingTone, sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
@@ -26,6 +26,8 @@ export interface PlanFindingsProps {
   readonly stack?: string
   readonly onKeepImages?: () => void
   readonly onFileChoices?: (choices: FileChoices) => void
+  /** Omit this prop if the project cannot be translated again. */
+  readonly onChoose?: ((id: string, way: string) => void) | undefined
 }
 
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
@@ -38,6 +40,7 @@ export function PlanFindings({
   stack = '',
   onKeepImages,
   onFileChoices,
+  onChoose,
 }: PlanFindingsProps) {
   if (findings.length === 0) return null
   return (
@@ -84,6 +87,15 @@ export function PlanFindings({
               )}
               {finding.conflicts !== undefined && onFileChoices !== undefined && (
                 <FileConflictButtons {...finding.conflicts} onChoose={onFileChoices} />
+              )}
+              {onChoose !== undefined && finding.choices?.[0] !== undefined && (
+                <Group gap="xs" mt="xs">
+                  {finding.choices.map(({ id, way, label }) => (
+                    <Button key={label} variant="default" size="xs" onClick={() => onChoose(id, way)}>
+                      {label}
+                    </Button>
+                  ))}
+                </Group>
               )}
               {finding.newName !== undefined && files !== undefined && (
                 <RenameInFileButton files={files} newName={finding.newName} />

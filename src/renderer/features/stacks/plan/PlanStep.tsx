@@ -65,6 +65,8 @@ export interface PlanStepProps {
   readonly onShow?: (place: ComposeLocation) => void
   /** Called when a button such as "Rename in file" edits the files. The parent must then update `planned`. */
   readonly onSource?: (source: StackSource) => void
+  /** Called when a finding's button makes one of the project's choices. */
+  readonly onChoose?: ((id: string, way: string) => void) | undefined
   /** Replaces `planned` with newly read files, instead of planning the same files again. */
   readonly onReadAgain?: (() => void) | undefined
   /** The parent holds the chosen storage nodes, so that they outlive a visit to the editor. */
@@ -148,7 +150,7 @@ export function PlanStep(props: PlanStepProps) {
   const removes = plan?.items.some(({ verb }) => verb === 'remove') === true
   const hasChanges = plan?.items.some(({ verb }) => verb !== 'leave')
   const folded = findings.filter((each) => hasChanges && each.isUnrelated && getFindingTone(each) === 'warn')
-  const findingProps = { files, stack, onShow }
+  const findingProps = { files, stack, onShow, onChoose: props.onChoose }
   const notInFile = findings.find(({ code }) => code === 'plan.notInFile')
   const hasExtraServices = removes || notInFile !== undefined
   const storage = plan !== null && (

@@ -1,5 +1,5 @@
 // Decides whether deploys update the tracked files in the volume of a writable folder.
-import { folderChoiceId, toFilesLabel } from '../../../../../shared/compose/folderVolumes.ts'
+import { FOLDER_WAYS, folderChoiceId, toFilesLabel } from '../../../../../shared/compose/folderVolumes.ts'
 import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import { hasKey } from '../../../../../shared/yaml/yamlNodes.ts'
 import { digestManifest, FOLDER_LIMITS, toManifest } from '../../folderManifest.ts'
@@ -9,10 +9,6 @@ import { setAssignment } from './assignments.ts'
 import { findBuiltDatabase, readStages } from './builtImage.ts'
 import type { RelativeBind } from './inspectBind.ts'
 
-const WAYS = [
-  { id: 'update', label: 'Update its tracked files in each deploy' },
-  { id: 'keep', label: 'Never change the files in its volume' },
-]
 const UNDECIDED = { id: 'ask', label: 'Decide when its files change' }
 
 const runsDatabase = (context: RuleContext): boolean =>
@@ -43,7 +39,7 @@ export function adaptFolderUpdates(bind: RelativeBind, isKept: boolean): boolean
   // Without Git, the user's own uploads count as tracked files.
   const hasGit = (stack.source.code ?? stack.source.git) !== undefined
   const isUndecided = !hasGit || (isKept && previous === undefined)
-  const chosen = WAYS.find((each) => each.id === findChoice(stack.choices, id)?.way)?.id
+  const chosen = FOLDER_WAYS.find((each) => each.id === findChoice(stack.choices, id)?.way)?.id
   const way = chosen ?? (isUndecided ? UNDECIDED.id : 'update')
   if (!previous && !hasFolderContent(listing.tracked)) {
     if (way === 'update') stack.mountRecord.folders[folder] = ''
@@ -73,7 +69,7 @@ export function adaptFolderUpdates(bind: RelativeBind, isKept: boolean): boolean
       reason: problem ? FOLDER_LIMITS : 'An update never changes the files that the service has written.',
       hint: problem ? `Restore the folder, or choose “keep” or “update” for ${id}.` : '',
       switchable: false,
-      ways: isUndecided ? [...WAYS, UNDECIDED] : WAYS,
+      ways: isUndecided ? [...FOLDER_WAYS, UNDECIDED] : FOLDER_WAYS,
       way,
       report: () => (problem ? ['error', 'folderUnread'] : undefined),
     })

@@ -282,3 +282,12 @@ export function addAlias(context: RuleContext, alias: string): void {
 }
 
 const isPlain = (name: string): boolean => /^[A-Za-z][A-Za-z0-9_.-]*$/.test(name)
+
+/** The names by which other services reach the service under Compose. */
+export function listHostNames(context: RuleContext): string[] {
+  const { node, service } = context
+  const aliases = networksOf(node).flatMap((name) =>
+    textsOf(valueOf(mapIn(node, 'networks', name), 'aliases')),
+  )
+  return expandVariables(context, [service, textIn(node, 'container_name'), aliases].join()).split(',')
+}

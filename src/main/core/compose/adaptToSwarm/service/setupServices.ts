@@ -9,13 +9,12 @@ import {
   plainScalar,
   setKey,
   textIn,
-  textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { toAssignments } from './assignments.ts'
 import { findBuiltDatabase } from './builtImage.ts'
-import { networksOf } from './networking.ts'
+import { listHostNames } from './networking.ts'
 import { containersOf, convertedDefinitionsOf } from './runningProject.ts'
 
 /** Must run before the service's ports, labels and mounts are adapted. */
@@ -82,13 +81,8 @@ function isServer(context: RuleContext): boolean {
 
 /** True if another service or a file uses one of its names as a host, as in `fastcgi_pass php:9000` or `HOST=php`. */
 function isAddressed(context: RuleContext): boolean {
-  const { node, service, stack } = context
-  const aliases = networksOf(node).flatMap((name) =>
-    textsOf(valueOf(mapIn(node, 'networks', name), 'aliases')),
-  )
-  const names = new Set(
-    expandVariables(context, [service, textIn(node, 'container_name'), aliases].join()).split(','),
-  )
+  const { stack } = context
+  const names = new Set(listHostNames(context))
   const texts = [
     ...[...stack.files.values()].flatMap(({ path, text, encoding }) =>
       encoding === 'utf8' && !stack.compose.includes(path) ? text : [],

@@ -3,8 +3,9 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
-import { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
+import { buildHealthCheck, buildStartupCheck, getHealthTiming } from './healthCheck.ts'
 import { parseListeners } from '../../core/hosts/containerListeners.ts'
+import { createProjectFolder } from '../../../testing/stacks/projectFolder.ts'
 import { needs } from '../../../testing/platform/needs.ts'
 
 const servers: Server[] = []
@@ -31,6 +32,29 @@ it('a port is healthy only if it is reachable from outside the container', { tag
   const listeners = parseListeners(readFileSync('/proc/net/tcp', 'utf8'))
   expect(listeners).toContainEqual({ port: open, isLocal: false })
   expect(listeners).toContainEqual({ port: own, isLocal: true })
+})
+
+it.each<[string, string[], number, boolean]>([
+  ['its port', ['00000000:1F90 0A'], 1, true],
+  ['its second port', ['00000000:0050 0A'], 1, true],
+  ['another port at first', ['00000000:0BB8 0A'], 29, false],
+  ['another port later', ['00000000:0BB8 0A'], 30, true],
+  ['a loopback address at first', ['0100007F:1F90 0A'], 29, false],
+  ['a loopback address later', ['0100007F:1F90 0A'], 30, true],
+  ['only Docker’s DNS server and a connection', ['0B00007F:9C41 0A', '0200000A:1F90 01'], 299, false],
+  ['no port at its limit', [], 300, true],
+])('a startup check with %s', { tags: 'posix' }, (_, sockets, ageS, passes) => {
+  const stat = (start: number) => `1 (npm run) x) S ${'0 '.repeat(18)}${start} 9 9\n`
+  const { folder } = createProjectFolder('proc', {
+    '1/stat': stat(50_000),
+    'self/stat': stat(50_000 + ageS * 100),
+    'net/tcp': sockets.map((each) => `  0: ${each.replace(' ', ' 00000000:0000 ')} 0\n`).join(''),
+  })
+  const script = buildStartupCheck([8080, 80], 300).Test.at(-1)?.replaceAll('/proc', folder) ?? ''
+  expect(spawnSync('sh', ['-c', script], { encoding: 'utf8' })).toMatchObject({
+    status: passes ? 0 : 1,
+    stderr: '',
+  })
 })
 
 it('ignores Docker’s DNS server and established connections', () => {

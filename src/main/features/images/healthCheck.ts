@@ -29,11 +29,36 @@ const TCP_TABLE_PATH = '/proc/net/tcp'
  * Builds a script that succeeds if a process listens on the port (state 0A in /proc/net/tcp). Sockets on a
  * loopback address are ignored. In /proc/net/tcp and tcp6, a loopback address ends in 7F (IPv4) or 01000000
  * (IPv6).
+ * @param first commands that run first for each socket
  */
-const portCheckScript = (port: number): string =>
-  `for f in ${TCP_TABLE_PATH} ${TCP_TABLE_PATH}6; do [ -r $f ] && while read -r n at from state rest; do ` +
-  `case "$at $state" in *7F:* | *0001000000:*) ;; *:${port.toString(16).toUpperCase().padStart(4, '0')}" 0A") exit 0 ;; esac; ` +
-  `done <$f; done; exit 1`
+function portCheckScript(ports: readonly number[], first = ''): string {
+  const listeners = ports.map((port) => `*:${port.toString(16).toUpperCase().padStart(4, '0')}" 0A"`)
+  return (
+    `for f in ${TCP_TABLE_PATH} ${TCP_TABLE_PATH}6; do [ -r $f ] && while read -r n at from state rest; do ${first}` +
+    `case "$at $state" in *7F:* | *0001000000:*) ;; ${listeners.join(' | ')}) exit 0 ;; esac; ` +
+    `done <$f; done; exit 1`
+  )
+}
+
+const OTHER_PORT_AFTER_S = 30
+/** Sets `age` to the container's age in seconds. The 22nd field of `stat` is a process's start, in steps of 10 ms. */
+const AGE_SCRIPT =
+  'start() { read -r s </proc/$1/stat; set -- ${s##*) }; t=${20:-0}; }; start 1; age=$t; start self; age=$(((t - age) / 100))'
+
+/**
+ * Builds a port check for a server whose ports are only a guess. It delays the server's first request, but never
+ * stops it: another port also passes after a while, and after `limitS` seconds, the check always passes.
+ */
+export function buildStartupCheck(ports: readonly number[], limitS: number): HealthCheck {
+  // Docker's DNS server listens on 127.0.0.11 in every container.
+  const otherPort = `case "$at $state" in 0B00007F:*) ;; *" 0A") [ $age -lt ${OTHER_PORT_AFTER_S} ] || exit 0 ;; esac; `
+  const script = `${AGE_SCRIPT}; [ $age -lt ${limitS} ] || exit 0; ${portCheckScript(ports, otherPort)}`
+  // CMD-SHELL would use the image's SHELL.
+  return { Test: ['CMD', '/bin/sh', '-c', script], StartPeriod: (limitS + 10) * SECOND_NS }
+}
+
+export const isStartupCheck = (test: readonly string[]): boolean =>
+  test.at(-1)?.startsWith(AGE_SCRIPT) === true
 
 /**
  * Builds a script that requests `path` with the first HTTP client that it finds in the image. If the image
@@ -59,7 +84,7 @@ function httpCheckScript(port: number, path: string, host: string): string {
     ],
   ] as const
   const tries = clients.map(([program, line]) => `command -v ${program} >/dev/null && exec ${line}`)
-  return `${tries.join('; ')}; ${portCheckScript(port)}`
+  return `${tries.join('; ')}; ${portCheckScript([port])}`
 }
 
 export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
@@ -79,7 +104,7 @@ export function buildHealthCheck(
   host = '',
 ): HealthCheck | null {
   if (check === '') return { Test: ['NONE'] }
-  const listening = { Test: ['CMD-SHELL', portCheckScript(port)], ...timing }
+  const listening = { Test: ['CMD-SHELL', portCheckScript([port])], ...timing }
   if (check === 'port') return listening
   if (check !== undefined)
     return { Test: ['CMD-SHELL', isPath(check) ? httpCheckScript(port, check, host) : check], ...timing }

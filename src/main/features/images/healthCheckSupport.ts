@@ -1,0 +1,57 @@
+// Detects which kinds of health check an image supports.
+import { z } from 'zod'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import type { Engine } from '../../core/docker/engine.ts'
+import { inspectImage } from '../../core/docker/api/images.ts'
+import { deleteContainer, createContainerWithoutPull } from '../../core/docker/api/containers.ts'
+import { list, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { orNull } from '../../core/docker/notFound.ts'
+import { statPath } from '../../core/containers/statPath.ts'
+
+export interface ImageCapabilities {
+  readonly hasShell: boolean
+  /** True if the image defines a HEALTHCHECK. */
+  readonly hasCheck: boolean
+}
+
+const REMOVE_TIMEOUT_MS = 20_000
+const words = list(z.string())
+const healthCheck = z.object({
+  Test: words,
+  Interval: numberOrZero,
+  StartPeriod: numberOrZero,
+  StartInterval: numberOrZero,
+})
+const inspectResponse = z.object({
+  Config: z.object({ Healthcheck: healthCheck.nullish(), Entrypoint: words, Cmd: words }).nullish(),
+})
+
+export type ImageConfig = Awaited<ReturnType<typeof readImageConfig>>
+
+export async function readImageConfig(engine: Engine, image: string, signal: AbortSignal) {
+  const { Config } = inspectResponse.parse(await inspectImage(engine, image, signal, { noTimeout: true }))
+  const { Healthcheck: check, Entrypoint: entrypoint = [], Cmd: command = [] } = Config ?? {}
+  return { check: check?.Test[0]?.startsWith('CMD') ? check : undefined, entrypoint, command }
+}
+
+/** Creates a temporary container from the image, which is never started. */
+export async function detectShell(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
+  const about = `image ${image}`
+  const body = { Image: image, Entrypoint: ['/bin/sh'] }
+  const id = await createContainerWithoutPull(engine, body, signal, { about })
+  try {
+    const container = { name: image, node: '', id, isRunning: false, engine }
+    return (await orNull(statPath(container, '/bin/sh', signal))) !== null
+  } finally {
+    await deleteContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS), { v: true, about })
+  }
+}
+
+export async function detectImageCapabilities(
+  engine: Engine,
+  image: string,
+  signal: AbortSignal,
+): Promise<ImageCapabilities> {
+  const { check } = await readImageConfig(engine, image, signal)
+  return { hasShell: await detectShell(engine, image, signal), hasCheck: check !== undefined }
+}

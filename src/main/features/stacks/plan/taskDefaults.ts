@@ -1,0 +1,133 @@
+// The health check and init process that shorten a project's deploys. Changing either restarts the tasks.
+import { createHash } from 'node:crypto'
+import { ignoresStartInterval } from '../../../../shared/model/swarm/node.ts'
+import type { ContainerSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import { stableStringify, withPath } from '../../../../shared/util/json.ts'
+import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
+import { buildStartupCheck, isStartupCheck } from '../../images/index.ts'
+import { canonicalizeSpec } from '../../services/index.ts'
+import {
+  canRunTwice,
+  isPortCheckOff,
+  isProxied,
+  isSite,
+  listSitePorts,
+  takesDefaults,
+  type ImageFacts,
+  type ProjectService,
+  type UpdateFacts,
+} from './sites.ts'
+
+/** A hash of the requested settings and of the resulting ones. It tells a default from a setting that the user removed. */
+export const DEFAULTS_LABEL = 'swarmdeck.task-defaults'
+/** A version that crashes before its first probe gets no request, and the old task keeps serving meanwhile. */
+const START_FIRST_PROBE_NS = 4 * SECOND_NS
+const STOP_FIRST_PROBE_NS = SECOND_NS
+const DOCKER_START_INTERVAL_NS = 5 * SECOND_NS
+const START_PERIOD_NS = 120 * SECOND_NS
+/** How long a port check waits. A published port, such as a debugger's, may never be opened. */
+const PORT_LIMIT_S = { proxied: 300, published: 120 }
+/** The official language images' entrypoints only run the command. Others, such as s6, may need to be PID 1. */
+const PLAIN_ENTRYPOINT = /^$|(^|\/)(docker-(php-)?entrypoint(\.sh)?|__cacert_entrypoint\.sh)$/
+const INIT_PROGRAM = /(^|[/\s])(\w*[_-]?init|systemd|s6-[\w-]+|tini|runsvdir)(\s|$)/
+
+export const containerOf = (spec: ServiceSpec | undefined): ContainerSpec =>
+  spec?.TaskTemplate?.ContainerSpec ?? {}
+
+export const hasPortCheck = (spec: ServiceSpec | undefined): boolean =>
+  isStartupCheck(containerOf(spec).Healthcheck?.Test ?? [])
+
+function formatSettings(spec: ServiceSpec): string {
+  const { Healthcheck, Init } = containerOf(canonicalizeSpec(spec, new Map()))
+  return stableStringify([Healthcheck ?? null, Init ?? null])
+}
+
+const hashSettings = (service: ProjectService, result: ServiceSpec, facts: UpdateFacts): string =>
+  createHash('sha256')
+    .update([formatSettings(service.spec), isPortCheckOff(service, facts), formatSettings(result)].join())
+    .digest('hex')
+    .slice(0, 12)
+
+function withSettings(service: ProjectService, { Healthcheck, Init }: ContainerSpec, facts: UpdateFacts) {
+  const path = ['TaskTemplate', 'ContainerSpec']
+  const spec = withPath(
+    withPath(service.spec, [...path, 'Healthcheck'], Healthcheck),
+    [...path, 'Init'],
+    Init,
+  )
+  return formatSettings(spec) === formatSettings(service.spec)
+    ? service.spec
+    : withPath(spec, ['Labels', DEFAULTS_LABEL], hashSettings(service, spec, facts))
+}
+
+/** True if the service's health check and init process result from the settings that are requested now. */
+export function hasSameRequest(service: ProjectService, facts: UpdateFacts): boolean {
+  const current = service.live?.spec ?? service.spec
+  return (
+    formatSettings(current) === formatSettings(service.spec) ||
+    current.Labels?.[DEFAULTS_LABEL] === hashSettings(service, current, facts)
+  )
+}
+
+export const keepTaskDefaults = (service: ProjectService, facts: UpdateFacts): ServiceSpec =>
+  service.live && hasSameRequest(service, facts)
+    ? withSettings(service, containerOf(service.live.spec), facts)
+    : service.spec
+
+export function withTaskDefaults(service: ProjectService, facts: UpdateFacts): ServiceSpec {
+  if (!takesDefaults(service, facts)) return service.spec
+  const image = facts.images?.get(service.name)
+  const kept = containerOf(keepTaskDefaults(service, facts))
+  const own = containerOf(service.spec)
+  // A site finishes its requests without an init process, and start-first does not wait for it.
+  const needsInit = image ? canUseInit(own, image) || undefined : kept.Init
+  const Init = own.Init ?? (isSite(service, facts) ? undefined : needsInit)
+  const Healthcheck = image || own.Healthcheck?.Test ? chooseCheck(service, image, facts) : kept.Healthcheck
+  return withSettings(service, { Healthcheck, Init }, facts)
+}
+
+/** As PID 1, a program without a handler ignores SIGTERM, so each update would wait for SIGKILL. */
+function canUseInit(own: ContainerSpec, { entrypoint = [], command = [] }: ImageFacts): boolean {
+  const hasOwnSettings = [own.Command, own.StopSignal, own.StopGracePeriod].some(
+    (each) => each !== undefined && each !== null,
+  )
+  return (
+    !hasOwnSettings &&
+    PLAIN_ENTRYPOINT.test(entrypoint.join(' ')) &&
+    !INIT_PROGRAM.test((own.Args?.length ? own.Args : command).join(' '))
+  )
+}
+
+function chooseCheck(service: ProjectService, image: ImageFacts | undefined, facts: UpdateFacts) {
+  const { key, spec } = service
+  const own = containerOf(spec).Healthcheck
+  const isServer = isSite(service, facts)
+  const startsFirst = spec.UpdateConfig
+    ? spec.UpdateConfig.Order === 'start-first'
+    : canRunTwice(service, facts)
+  const probeNs = startsFirst ? START_FIRST_PROBE_NS : STOP_FIRST_PROBE_NS
+  const hasOldEngine = [...facts.state.nodes.values()].some(ignoresStartInterval)
+  if (!own?.Test && !image?.check) {
+    const ports = isServer && startsFirst && image?.hasShell ? listSitePorts(service, facts) : []
+    // A name resolves only once a task is healthy, so a check would crash a proxy that is created at the same time.
+    const isTooEarly = !service.live && facts.record?.upstreams[key]?.isNeededAtOnce
+    if (ports.length === 0 || isPortCheckOff(service, facts) || isTooEarly) return own
+    const check = buildStartupCheck(ports, PORT_LIMIT_S[isProxied(service, facts) ? 'proxied' : 'published'])
+    return { ...check, ...(hasOldEngine ? { Interval: probeNs } : { StartInterval: probeNs }) }
+  }
+  const isDeclined = facts.record?.choices[`services.${key}.healthcheck.start_period`]?.on === false
+  if (own?.Test?.[0] === 'NONE' || hasOldEngine || isDeclined) return own
+  const read = (name: 'Interval' | 'StartPeriod' | 'StartInterval') =>
+    own?.[name] || image?.check?.[name] || 0
+  // A dependent waits for this check, and an early probe could pass while the service is still being set up.
+  if (!isServer && own?.Test && !own.StartPeriod) return own
+  // After the start period, Docker waits a whole interval for the next probe.
+  const isLate = (read('Interval') || 30 * SECOND_NS) > DOCKER_START_INTERVAL_NS
+  return {
+    ...own,
+    ...(isLate && read('StartPeriod') < START_PERIOD_NS && { StartPeriod: START_PERIOD_NS }),
+    ...(isServer &&
+      !read('StartInterval') &&
+      (isLate || read('StartPeriod') > 0) && { StartInterval: probeNs }),
+  }
+}
