@@ -2,7 +2,6 @@
 import { overlapChoiceId, portCheckChoiceId } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { withTaskSwitchOptions } from '../../../../shared/network/traefikOptions.ts'
-import { joinNames } from '../../../../shared/text/strings.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { replicaCount } from '../../services/index.ts'
 import type { ComparedService } from './planServices.ts'
@@ -35,7 +34,7 @@ export const describeUpdates = (
     ? [
         ...findDowntime(services.filter(isReplaced), services, facts),
         ...services.flatMap((each) => findStaleProxies(each, services, facts)),
-        ...services.flatMap((each) => describePortCheck(each, facts)),
+        ...describePortChecks(services, facts),
       ]
     : []
 
@@ -108,18 +107,22 @@ function findStaleProxies(
   }
 }
 
-function describePortCheck(service: ComparedService, facts: sites.UpdateFacts): PlanFinding | [] {
-  const { key, name, spec, live } = service
-  if (!hasPortCheck(spec) || hasPortCheck(live?.spec)) return []
-  const ports = joinNames(sites.listSitePorts(service, facts).map(String))
-  const condition = facts.images?.get(name)?.isAssumed
-    ? ', if its image has a shell and no check of its own'
-    : ''
-  return {
-    ...NOTE,
-    code: 'plan.portCheck',
-    message: `${name} gets a health check for port ${ports}${condition}.`,
-    hint: 'In an update, the old task runs until the new one listens.',
-    choices: [{ id: portCheckChoiceId(key), way: 'off', label: 'Remove the check' }],
-  }
+function describePortChecks(services: readonly ComparedService[], facts: sites.UpdateFacts): PlanFinding[] {
+  const added = services.filter(({ spec, live }) => hasPortCheck(spec) && !hasPortCheck(live?.spec))
+  if (added.length === 0) return []
+  const labels = added.map((each) => `${each.name} (port ${sites.listSitePorts(each, facts).join(' or ')})`)
+  const isAssumed = added.some(({ name }) => facts.images?.get(name)?.isAssumed)
+  return [
+    {
+      ...NOTE,
+      code: 'plan.portCheck',
+      message: `${formatList(labels)} will get a health check${isAssumed ? ', if the image has a shell and no check of its own' : ''}.`,
+      hint: 'In an update, the old task runs until the new one listens.',
+      choices: added.map(({ key }) => ({
+        id: portCheckChoiceId(key),
+        way: 'off',
+        label: `Remove the check of ${key}`,
+      })),
+    },
+  ]
 }

@@ -203,7 +203,7 @@ describe('the port check', () => {
     expect(first.Healthcheck).toMatchObject({ StartInterval: 4e9, StartPeriod: 130e9 })
     expect(first.fields).toEqual(['hostname'])
     expect(first.find('portCheck')).toMatchObject({
-      message: 'shop_web gets a health check for port 80.',
+      message: 'shop_web (port 80) will get a health check.',
       choices: [{ id: 'services.web.portCheck', way: 'off' }],
     })
     expect(checked.fields.join()).not.toMatch(/healthcheck|task-defaults/)
@@ -253,7 +253,7 @@ describe('the port check', () => {
     const labels = 'labels: [traefik.enable=true, traefik.http.services.web.loadbalancer.server.port=3000]'
     expect(
       plan(`image: web, ports: ["9229:9229"], ${labels}`, { image: SHELL }).find('portCheck')?.message,
-    ).toContain('port 3000.')
+    ).toContain('(port 3000)')
   })
 
   it('needs no start interval on an old Engine, and is not added to a site that stops first', () => {
@@ -375,7 +375,7 @@ describe('a server behind the project’s proxy', () => {
     const { spec, find } = behind(web, others, files)
     expect(spec.UpdateConfig?.Order).toBe('start-first')
     expect([find('portCheck')?.message, find('staleAddress')]).toEqual([
-      expect.stringContaining('port 8000.'),
+      expect.stringContaining('(port 8000)'),
       undefined,
     ])
   })
