@@ -124,10 +124,12 @@ const hasServices = ({ plan }: PendingPlan): boolean =>
   plan.items.some(({ kind, verb }) => kind === 'service' && verb !== 'create')
 
 /** @param built the services whose image, with its constraint and platforms, was unknown before the build */
-const listChanges = ({ plan }: PendingPlan, built: readonly string[]): string =>
+export const listChanges = ({ plan }: PendingPlan, built: readonly string[]): string =>
   JSON.stringify([
     plan.folders,
-    plan.items.map(({ kind, name, verb, fields: all }) => {
+    plan.items.flatMap(({ kind, name, verb, fields: all }) => {
+      // Docker lists volumes in a random order, and a slow node's volumes are missing.
+      if (kind === 'volume' && verb === 'leave') return []
       // The image decides what replaces a removed setting.
       const fields = all.filter((each) => !TASK_DEFAULT_FIELD.test(each.name))
       return kind === 'service' && built.includes(name)
