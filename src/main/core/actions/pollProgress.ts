@@ -1,4 +1,4 @@
-// Polls the progress of an action once a second until it finishes. Retries if the connection is lost.
+// Polls the progress of an action until it finishes. Retries if the connection is lost.
 import { assertNever } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FeedHistory } from '../state/read/services.ts'
@@ -9,7 +9,14 @@ import { watchDrain } from './watchDrain.ts'
 import { watchRemoval } from './watchRemoval.ts'
 import { watchRoleChange, withCertificateWait } from './watchRoleChange.ts'
 import { watchServiceUpdate } from './watchServiceUpdate.ts'
-import { StallTimer, type ProgressPoller, type Nodes, type PollStatus } from './progressPoller.ts'
+import {
+  getPollIntervalMs,
+  POLL_INTERVAL_MS,
+  StallTimer,
+  type ProgressPoller,
+  type Nodes,
+  type PollStatus,
+} from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { isTransientError } from '../jobs/retryPolicy.ts'
@@ -20,8 +27,6 @@ export interface ProgressPollerDeps {
   nodes(): Nodes
   history?(): FeedHistory | undefined
 }
-
-const POLL_INTERVAL_MS = 1000
 
 /** The kinds of change that Docker applies in the background while Swarmdeck polls their progress. */
 export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
@@ -49,6 +54,7 @@ export async function* runPoller(
   signal: AbortSignal,
 ): AsyncGenerator<PollStatus> {
   const stall = new StallTimer()
+  const startedAt = Date.now()
   let disconnectedSince: number | null = null
   let last: PollStatus | null = null
   while (!signal.aborted) {
@@ -80,7 +86,7 @@ export async function* runPoller(
     // for example, a drain shortens its timeout after the last job finishes.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
-    await pause(POLL_INTERVAL_MS, signal)
+    await pause(getPollIntervalMs(Date.now() - startedAt, progress?.total ?? Infinity), signal)
   }
 }
 

@@ -6,6 +6,13 @@ import type { Engine } from '../docker/engine.ts'
 import type { FeedHistory } from '../state/read/services.ts'
 import { PULL_ALLOWANCE_MS } from '../jobs/timeouts.ts'
 
+export const POLL_INTERVAL_MS = 1000
+const FAST_POLL = { intervalMs: 250, periodMs: 15_000, maxTasks: 10 }
+
+/** A small change usually ends soon, and its polls are cheap. */
+export const getPollIntervalMs = (elapsedMs: number, taskCount: number): number =>
+  elapsedMs < FAST_POLL.periodMs && taskCount <= FAST_POLL.maxTasks ? FAST_POLL.intervalMs : POLL_INTERVAL_MS
+
 export interface PollStatus {
   /** Polling continues as long as this is `running`. */
   readonly state: OperationState

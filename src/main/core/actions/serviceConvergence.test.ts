@@ -569,3 +569,21 @@ test('names the node that is pulling the image', () => {
   expect(poll([task('a', 1, 'preparing')]).detail).toBe('0 of 1 running; pulling the image on node1')
   expect(poll([task('a', 1, 'starting')]).detail).toBe('0 of 1 running')
 })
+
+test.for([
+  ['a check after 4 s', { Test: ['CMD', 'true'], StartInterval: 4e9 }, 4, 1],
+  ['a check after 10 s', { Test: ['CMD', 'true'], Interval: 10e9 }, 10, 0],
+  ['a check after 1 s, on a node that starts tasks slowly', { Test: ['CMD', 'true'], Interval: 1e9 }, 4, 4],
+  ['a check that the image makes earlier', { Test: ['CMD', 'true'], Interval: 10e9 }, 1, 4],
+  ['a disabled check', { Test: ['NONE'] }, 4, 5],
+  ['no check', {}, 4, 5],
+] as const)(
+  'the time before the first health check counts as stable: %s',
+  ([, check, startingS, watchedS]) => {
+    const poll = createPoller({ replicas: 1 })
+    const spec = { TaskTemplate: { ContainerSpec: { Healthcheck: check } } }
+    for (let second = 0; second < startingS; second += 1) poll([task('a1', 1, 'starting')], { spec })
+    const states = Array.from({ length: 6 }, () => poll(running(1), { spec }).state)
+    expect(states.indexOf('converged')).toBe(watchedS)
+  },
+)

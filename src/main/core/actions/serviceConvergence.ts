@@ -47,6 +47,8 @@ const MAX_FAILURES_PER_SLOT = 3
 const ABANDONED_AFTER_MS = 15_000
 /** Minimum time that tasks must stay running, even if the monitor period is shorter. */
 const MIN_STABLE_MS = 3000
+/** The same minimum, if the time before the first health check counts. */
+const MIN_LIFETIME_MS = 5000
 const MIN_STABLE_AFTER_FAILURE_MS = 10_000
 /** For an unchanged service, failures within this period count even if they came before the operation. */
 const RECENT_FAILURE_MS = 10 * 60_000
@@ -102,6 +104,8 @@ export class ServiceConvergence {
   #startedMs = 0
   #stableSince: number | null = null
   #stableTaskIds = ''
+  readonly #startedTaskIds = new Set<string>()
+  #lastStartMs = 0
   readonly #stall = new StallTimer()
   #abandonedSince: number | null = null
   readonly #earlierFailures = new Set<string>()
@@ -133,6 +137,11 @@ export class ServiceConvergence {
 
   check(snapshot: ServiceSnapshot): PollStatus {
     if (this.#spec === undefined) this.#init(snapshot)
+    for (const { id, state } of snapshot.tasks)
+      if (['starting', 'running'].includes(state) && !this.#startedTaskIds.has(id)) {
+        this.#startedTaskIds.add(id)
+        this.#lastStartMs = snapshot.nowMs
+      }
     const counts = this.#count(snapshot)
     const status = this.#evaluate(snapshot, counts)
     // Swarm lets a starting task use its health check's whole start period.
@@ -223,10 +232,10 @@ export class ServiceConvergence {
       this.#stableTaskIds = counts.runningTasks
       this.#stableSince ??= snapshot.nowMs
       const confirmed = state === 'completed' || state === 'rollback_completed'
-      const stableMs = Math.max(
-        snapshot.monitorMs,
-        this.#failed.size > 0 ? MIN_STABLE_AFTER_FAILURE_MS : MIN_STABLE_MS,
-      )
+      const stableMs =
+        this.#failed.size > 0
+          ? Math.max(snapshot.monitorMs, MIN_STABLE_AFTER_FAILURE_MS)
+          : getStableMs(snapshot, this.#stableSince - this.#lastStartMs)
       const watchedMs = snapshot.nowMs - this.#stableSince
       const remainingMs =
         this.#unchanged !== undefined
@@ -353,6 +362,17 @@ export class ServiceConvergence {
       stateLabel: completed.size === 0 ? 'running' : running === 0 ? 'completed' : 'running or completed',
     }
   }
+}
+
+/**
+ * Docker calls a task running only after its first health check, so the time before that check counts as stable.
+ * @param startingMs how long the newest task was seen starting. The image can make the check come earlier.
+ */
+function getStableMs({ spec, monitorMs }: ServiceSnapshot, startingMs: number): number {
+  const { Test, Interval, StartInterval } = spec.TaskTemplate?.ContainerSpec?.Healthcheck ?? {}
+  const stableMs = Math.max(monitorMs, MIN_STABLE_MS)
+  const firstCheckNs = Test?.[0]?.startsWith('CMD') ? Math.min(Interval || 30e9, StartInterval || 5e9) : 0
+  return Math.min(stableMs, Math.max(stableMs, MIN_LIFETIME_MS) - Math.min(firstCheckNs / 1e6, startingMs))
 }
 
 const getAgeMs = (time: string, { nowMs, clusterNowMs = nowMs }: ServiceSnapshot): number =>

@@ -21,7 +21,7 @@ import { JobRun, readJobOutput } from './watchJobRun.ts'
 import { trackRequestedSpec } from './requestedSpec.ts'
 import { readTasks } from './readTasks.ts'
 import { needsAllTasks, ServiceConvergence } from './serviceConvergence.ts'
-import type { ProgressPoller, Nodes } from './progressPoller.ts'
+import { getPollIntervalMs, POLL_INTERVAL_MS, type ProgressPoller, type Nodes } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { readLogTail } from '../logs/readLogTail.ts'
@@ -225,24 +225,28 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
   }
 }
 
-/** Slightly longer than the poll interval, so that every watched service is included in each batch. */
-const BATCH_INTERVAL_MS = 1200
+/** A batch waits slightly longer than a poller, so that it includes every watched service. */
+const BATCH_DELAY_FACTOR = 1.2
 const READ_TIMEOUT_MS = 25_000
 
-/** Returns a reader that batches the polls of many services, and reads them together about once per second. */
+/** Returns a reader that batches the polls of many services, and reads them together. */
 export function createBatchReader(): ServiceReader {
   let next: {
     readonly ids: Set<string>
     readonly readings: Promise<ReadonlyMap<string, ServiceWithTasks>>
   } | null = null
-  let requestedAt = 0
+  /** Resolves after the previous batch, to the time at which the next one is due. */
+  let due = Promise.resolve(0)
+  const watchedIds = new Set<string>()
+  let addedAt = 0
   return async (engine, id, nodes, signal) => {
+    if (!watchedIds.has(id)) addedAt = Date.now()
+    watchedIds.add(id)
     if (next === null) {
       const ids = new Set<string>()
       const readBatch = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
-        await pause(Math.max(0, requestedAt + BATCH_INTERVAL_MS - Date.now()), signal)
+        await pause(Math.max(0, (await due) - Date.now()), signal)
         next = null
-        requestedAt = Date.now()
         const timeoutSignal = withTimeout(signal, READ_TIMEOUT_MS)
         const readAll = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
           const found = await listRawServices(engine, [...ids], timeoutSignal)
@@ -261,6 +265,16 @@ export function createBatchReader(): ServiceReader {
         })
       }
       next = { ids, readings: readBatch() }
+      due = next.readings.then(
+        (readings) => {
+          const taskCount = [...readings.values()].reduce(
+            (sum, { service }) => sum + Math.max(1, service.desired),
+            0,
+          )
+          return Date.now() + BATCH_DELAY_FACTOR * getPollIntervalMs(Date.now() - addedAt, taskCount)
+        },
+        () => Date.now() + POLL_INTERVAL_MS,
+      )
     }
     next.ids.add(id)
     return (await next.readings).get(id)
