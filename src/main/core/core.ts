@@ -53,6 +53,7 @@ export async function openCore(
         host,
         port,
       ),
+    isOneShot: deps.isOneShot,
     // The demo code is imported only when a demo is started.
     startDemo:
       deps.startDemo ??

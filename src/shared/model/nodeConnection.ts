@@ -24,8 +24,8 @@ export const nodeConnectionState = z.discriminatedUnion('state', [
     testedAt: z.iso.datetime(),
     latencyMs: z.number().nullable(),
     engineVersion: z.string(),
-    /** Whether commands can run as root on the node: directly, with sudo, or not at all. */
-    root: z.enum(['root', 'sudo', 'none']),
+    /** Whether commands can run as root on the node: directly, with sudo, or not at all. The CLI does not check. */
+    root: z.enum(['root', 'sudo', 'none']).optional(),
   }),
   /**
    * The error code is `nodeLink.none` if Swarmdeck has no way to connect to the node, for example because the

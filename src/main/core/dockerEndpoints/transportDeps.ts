@@ -11,6 +11,7 @@ export interface TransportDeps {
   /** Contains Swarmdeck's known_hosts file. */
   readonly dataDir: string
   readonly log: Log
+  readonly isOneShot?: AppDeps['isOneShot']
   /**
    * Returns the host key fingerprints that other saved connections trust for this host and port. Default:
    * none.

@@ -1,4 +1,4 @@
-// Caches a host's Docker connection, pings it before each use and reconnects if the ping fails.
+// Caches a host's Docker connection, pings it before a use that follows a pause, and reconnects if the ping fails.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -28,7 +28,7 @@ export class CachedEngine {
   async get(signal: AbortSignal): Promise<Engine> {
     const cached = this.#connection.current
     if (cached) {
-      if (await isResponding(cached, signal)) return cached.engine
+      if (cached.isAlive() || (await isResponding(cached, signal))) return cached.engine
       void this.#drain(cached)
     }
     return (await this.#connection.get(signal)).engine

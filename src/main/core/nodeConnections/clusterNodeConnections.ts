@@ -364,6 +364,7 @@ export class ClusterNodeConnections {
     const existing = this.#nodes.get(nodeId)
     if (existing) return existing
     const node = new NodeConnection(nodeId, {
+      isOneShot: this.#deps.transportDeps.isOneShot,
       candidates: () => this.#routes.getCandidates(this.#knownNodes.get(nodeId)),
       open: ({ way, endpoint, secrets }) => {
         // Demo nodes have fake addresses, so never connect to them, even if the endpoint's kind is not `demo`.

@@ -4,7 +4,7 @@ import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { hostAddress } from '../hosts/address.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import { inspectNode, type NodeInspection } from './inspectNode.ts'
+import { inspectNode, type InspectOptions, type NodeInspection } from './inspectNode.ts'
 import { getCredentialsKey, getRouteKey, type RouteCandidate } from './routeCandidates.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -42,14 +42,12 @@ const authFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 /** If a connection attempt takes longer than this, the next attempt starts in parallel. */
 const NEXT_ROUTE_DELAY_MS = 2500
 
-export interface ReachNodeDeps {
+export interface ReachNodeDeps extends InspectOptions {
   readonly open: (candidate: RouteCandidate) => Host
   /** Closes the `Host` connection if its attempt failed or another attempt was faster. */
   readonly release: (candidate: RouteCandidate, host: Host) => Promise<void>
   /** Whether this connection method has reached the node before. */
   readonly isVerified: (candidate: RouteCandidate) => boolean
-  /** See `confirmNode`. */
-  readonly managerName?: string | undefined
   readonly onStep: (step: string) => void
   /**
    * Returns true once the user has been shown a login prompt. No more parallel attempts start after that,
@@ -111,7 +109,7 @@ export async function connectToNode(
         deps.isVerified(candidate),
         attemptSignal,
         onStep,
-        deps.managerName,
+        deps,
       )
       if (!attemptSignal.aborted) {
         raceController.abort(new AppError('cancelled', 'Another route was faster.'))

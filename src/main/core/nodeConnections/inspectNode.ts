@@ -11,13 +11,18 @@ import { readInfo } from '../docker/api/system.ts'
 export interface NodeFacts {
   readonly latencyMs: number | null
   readonly engineVersion: string
-  readonly root: 'root' | 'sudo' | 'none'
+  readonly root?: 'root' | 'sudo' | 'none'
 }
 
 /** `shellOnly` means that shell commands work but Docker is not responding. `error` gives the reason. */
 export type NodeInspection =
   | { readonly kind: 'node'; readonly facts: NodeFacts }
   | { readonly kind: 'shellOnly'; readonly error: AppError }
+
+export interface InspectOptions {
+  readonly managerName?: string | undefined
+  readonly isOneShot?: boolean | undefined
+}
 
 const infoSchema = z.object({
   Name: text,
@@ -29,7 +34,7 @@ const infoSchema = z.object({
  * @param verified true if the same connection method has reached this node before. In that case, the host is
  * accepted even if Docker is stopped or locked and cannot report the node ID.
  * @param onStep reports progress text
- * @param managerName see `confirmNode`
+ * @param options see `confirmNode` for `managerName`. If `isOneShot`, only the identity is checked.
  * @throws AppError `nodeLink.otherMachine` if the host is a different node. Connection errors are passed on.
  */
 export async function inspectNode(
@@ -38,7 +43,7 @@ export async function inspectNode(
   verified: boolean,
   signal: AbortSignal,
   onStep: (step: string) => void,
-  managerName?: string,
+  { managerName, isOneShot }: InspectOptions = {},
 ): Promise<NodeInspection> {
   onStep(`Connecting to ${host.address}`)
   let engine: Engine
@@ -52,15 +57,12 @@ export async function inspectNode(
     await shell.run(':', { signal })
     return { kind: 'shellOnly', error: appError }
   }
+  const { engineVersion } = engine
+  // Only the window shows the other facts, which take five round trips.
+  if (isOneShot) return { kind: 'node', facts: { latencyMs: null, engineVersion } }
   onStep('Checking permissions')
-  return {
-    kind: 'node',
-    facts: {
-      latencyMs: await measureLatency(engine),
-      engineVersion: engine.engineVersion,
-      root: await checkRootAccess(host, signal),
-    },
-  }
+  const latencyMs = await measureLatency(engine)
+  return { kind: 'node', facts: { latencyMs, engineVersion, root: await checkRootAccess(host, signal) } }
 }
 
 /**
@@ -113,7 +115,7 @@ async function measureLatency(engine: Engine): Promise<number | null> {
   }
 }
 
-async function checkRootAccess(host: Host, signal: AbortSignal): Promise<NodeFacts['root']> {
+async function checkRootAccess(host: Host, signal: AbortSignal): Promise<Required<NodeFacts>['root']> {
   try {
     const shell = await host.shell(signal)
     if ((await shell.run('[ "$(id -u)" -eq 0 ]', { signal })).code === 0) return 'root'

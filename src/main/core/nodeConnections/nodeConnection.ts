@@ -14,6 +14,7 @@ import { connectToNode, type ReachedNode } from './connectToNode.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
 
 export interface NodeConnectionDeps {
+  readonly isOneShot?: boolean | undefined
   candidates(): Promise<readonly RouteCandidate[]>
   open(candidate: RouteCandidate): Host
   /** Closes a host that is no longer needed. A host that the cluster connection also uses stays open. */
@@ -154,6 +155,7 @@ export class NodeConnection {
           release: (candidate, host) => deps.release(candidate, host),
           isVerified: (candidate) => deps.isVerified(candidate),
           managerName: deps.managerName(),
+          isOneShot: deps.isOneShot,
           hasPrompted: this.hasPrompted,
           onStep: (step) => signal.aborted || this.#setState({ state: 'testing', step }),
         },

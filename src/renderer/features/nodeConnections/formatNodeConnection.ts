@@ -46,7 +46,9 @@ const routeDescriptions: Readonly<Record<NodeRoute, string>> = {
 }
 export const describeRoute = (route: NodeRoute): string => routeDescriptions[route]
 
-const rootAccessLabels: Readonly<Record<Extract<NodeConnectionState, { state: 'ready' }>['root'], string>> = {
+const rootAccessLabels: Readonly<
+  Record<NonNullable<Extract<NodeConnectionState, { state: 'ready' }>['root']>, string>
+> = {
   root: 'Yes, logged in as root',
   sudo: 'Yes, with sudo',
   none: 'No: the user has no root or sudo access, or sudo needs a password that Swarmdeck does not have',

@@ -169,7 +169,9 @@ function factsOf(link: NodeConnectionInfo) {
               `Engine ${state.engineVersion}`,
             ].join(', '),
           },
-          { label: 'Root access', value: describeRootAccess(state.root, link.address) },
+          ...(state.root
+            ? [{ label: 'Root access', value: describeRootAccess(state.root, link.address) }]
+            : []),
         ]
       : []),
     ...(testedAt === null

@@ -15,6 +15,8 @@ export interface EngineLink {
   readonly certificateUntil: string | null
   /** Returns the round-trip time in milliseconds. Uses a dedicated socket so that streams cannot block it. */
   ping(signal: AbortSignal): Promise<number>
+  /** True if a recent response makes a ping unnecessary. */
+  isAlive(): boolean
   /** Total bytes received. A rising count shows that the peer is alive, even if a large response delays a ping. */
   bytesRead(): number
   /** Whether a request, stream or terminal is active. */
@@ -80,6 +82,7 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
       certificateUntil: transport.certificateUntil?.() ?? null,
       // Retry once, because Docker closes sockets that have been idle for a few minutes.
       ping: (pingSignal) => retryOnce(() => ping(pingAgent, pingSignal), pingSignal),
+      isAlive: () => agent.isAlive,
       bytesRead: () => transport.bytesRead(),
       inUse: () => agent.inUse,
       setSilent: (isSilent) => agent.setSilent(isSilent),

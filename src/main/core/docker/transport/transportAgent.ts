@@ -26,6 +26,7 @@ function endRequest(request: http.ClientRequest, reason: AppError): void {
 const QUEUE_CHECK_INTERVAL_MS = 200
 /** Timeout for a request that is waiting for a free socket. */
 const MAX_QUEUE_WAIT_MS = 8000
+const RECENT_RESPONSE_MS = 2000
 
 /**
  * All sockets come from `dial`, regardless of the request's host. Requests over the `maxSockets` limit wait
@@ -42,6 +43,7 @@ export class TransportAgent extends http.Agent {
   readonly #activeRequests = new Set<http.ClientRequest>()
   /** GET and HEAD requests that have no response yet. */
   readonly #pendingReads = new Set<http.ClientRequest>()
+  #respondedAt = -Infinity
 
   /** @param lenders other agents for the same engine. Quick reads use their sockets if possible. */
   constructor(dial: Dial, maxSockets = Infinity, lenders: Iterable<TransportAgent> = []) {
@@ -59,6 +61,11 @@ export class TransportAgent extends http.Agent {
   /** Whether a request, stream or terminal is active. */
   get inUse(): boolean {
     return this.#upgradedSockets.size > 0 || Object.keys(this.sockets).length > 0
+  }
+
+  /** Whether Docker has just responded, and has not closed its sockets since, as it does when it stops. */
+  get isAlive(): boolean {
+    return performance.now() - this.#respondedAt < RECENT_RESPONSE_MS && this.countIdleSockets() > 0
   }
 
   /** These sockets do not count toward `maxSockets`. */
@@ -143,6 +150,7 @@ export class TransportAgent extends http.Agent {
   // Docker closes a socket after five idle minutes. Over SSH, this only half-closes the channel, which would
   // then stay in the pool. Destroy the channel as soon as Docker closes its side.
   override keepSocketAlive(socket: Duplex): void {
+    this.#respondedAt = performance.now()
     socket.once('end', destroyThis)
     return super.keepSocketAlive(socket)
   }

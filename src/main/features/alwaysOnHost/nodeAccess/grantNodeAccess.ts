@@ -57,7 +57,7 @@ export async function grantNodeAccess(
   const problems: string[] = []
   await forEachConcurrent(nodes, MAX_PARALLEL_NODES, async (node) => {
     const state = links.get(node.nodeId)?.state
-    const isWorking = state?.state === 'ready' && state.root !== 'none'
+    const isWorking = state?.state === 'ready' && (state.root ?? 'none') !== 'none'
     await grant(cluster, node, isWorking, deps, signal).catch((error: unknown) => {
       if (isInterruption(error)) throw error
       problems.push(`${remote.name} was not given access to ${node.hostname}: ${errorMessage(error)}`)
