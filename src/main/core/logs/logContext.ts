@@ -73,15 +73,18 @@ export async function readLogContext(
   target: LogTarget,
   signal: AbortSignal,
 ): Promise<LogContext> {
-  const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
+  const [allNodes, services] = await Promise.all([
+    listNodes(engine, signal),
+    target.kind === 'task' ? [target.service] : listTargetServices(engine, target, signal),
+  ])
+  const nodes = new Map(allNodes.map((node) => [node.id, node]))
   if (target.kind === 'task') {
     const task = normalizeTask(await inspectTask(engine, target.id, signal), {
       service: () => target.service,
       nodeName: (id) => nodes.get(id)?.hostname,
     })
-    return { services: [target.service], tasks: task === null ? [] : [task].filter(hasContainer), nodes }
+    return { services, tasks: task === null ? [] : [task].filter(hasContainer), nodes }
   }
-  const services = await listTargetServices(engine, target, signal)
   // An idle node is a valid target, because it may receive tasks later.
   if (target.kind === 'node' && nodes.has(target.id)) {
     const tasks =

@@ -220,9 +220,9 @@ export class ClusterPoller {
     }
     apply(snapshot)
     const { state, tasksOf } = current()
-    const due = new Set(
-      this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), readServices || samplesTasks),
-    )
+    // The first poll follows a read of all tasks, and a command waits for it.
+    const isSampled = readServices || (samplesTasks && this.#hasPolled)
+    const due = new Set(this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), isSampled))
     // A regular poll postpones some services if many have changed.
     if (readAll)
       for (const { id, stack } of state.services.values())

@@ -64,12 +64,18 @@ export async function readCluster(
   { link, exitsOf, preview, needsAll, onlyStack }: SyncDeps,
   signal: AbortSignal,
 ): Promise<SyncResult> {
-  const info = await retryIfStalled((each) => readClusterInfo(engine, each), signal)
-  const lists = Promise.all([
-    listNodes(engine, signal),
-    readServices(engine, signal),
-    listNetworks(engine, signal),
-  ])
+  const readLists = () =>
+    Promise.all([listNodes(engine, signal), readServices(engine, signal), listNetworks(engine, signal)])
+  // A command expects a working swarm, so it does not wait for the confirmation.
+  const earlyLists = onlyStack === undefined ? null : readLists()
+  earlyLists?.catch(() => {})
+  let attempts = 0
+  const info = await retryIfStalled((each) => {
+    attempts += 1
+    return readClusterInfo(engine, each)
+  }, signal)
+  // If the first attempt stalled, the early lists may be waiting for a dead leader too.
+  const lists = (attempts === 1 ? earlyLists : null) ?? readLists()
   // This request comes last, because it holds its socket until the response is read.
   const earlyTasks =
     onlyStack === undefined && info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
@@ -91,16 +97,13 @@ export async function readCluster(
   }
   if (onlyStack !== undefined) {
     const { state } = base
-    const active = await requestAllTasks(engine, signal, {
-      'desired-state': ['ready', 'running', 'complete'],
-    })
-    const others = await tasksByService(active, state.services, state.nodes)
-    const own = await listTasksOf(
-      engine,
-      services.filter(({ stack }) => stack === onlyStack),
-      state.nodes,
-      signal,
-    )
+    const ownServices = services.filter(({ stack }) => stack === onlyStack)
+    const [others, own] = await Promise.all([
+      requestAllTasks(engine, signal, { 'desired-state': ['ready', 'running', 'complete'] }).then((active) =>
+        tasksByService(active, state.services, state.nodes),
+      ),
+      listTasksOf(engine, ownServices, state.nodes, signal),
+    ])
     return toResult(await runInSlices(withAllTasks(base, new Map([...others, ...own]), now)))
   }
   const publishPreview = async (): Promise<void> => {

@@ -12,10 +12,13 @@ import { checkManager, normalizeClusterInfo } from '../records/clusterRecord.ts'
  */
 export async function readClusterInfo(engine: Engine, signal: AbortSignal): Promise<ClusterInfo> {
   const requestedAt = Date.now()
+  const inspection = inspectSwarm(engine, signal)
+  // `checkManager` explains a failure better.
+  inspection.catch(() => {})
   const info = await readInfo(engine, signal, { about: 'the system information' })
   const readAt = (requestedAt + Date.now()) / 2
   checkManager(info)
-  const swarm = await inspectSwarm(engine, signal).catch((error: unknown) => {
+  const swarm = await inspection.catch((error: unknown) => {
     // This node is an active manager, so a timeout from GET /swarm means that the swarm has no leader.
     if (isManagerTimeout(error)) {
       throw new AppError(
