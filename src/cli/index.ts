@@ -18,9 +18,10 @@ else if (command.kind === 'stack') {
   const { verb, args } = command
   await runOnSupportedNode([verb, ...args], async () => {
     hideExperimentalWarnings()
-    // `exec` makes no HTTPS request, so it skips loading the certificates, which would slow its start.
-    if (verb === 'exec') await cacheCompiledCode()
-    else (await import('../main/core/platform/systemCertificates.ts')).trustSystemCertificates()
+    await cacheCompiledCode()
+    // These commands make no HTTPS request, so they skip loading the certificates, which would slow their start.
+    if (!['exec', 'ps', 'logs'].includes(verb))
+      (await import('../main/core/platform/systemCertificates.ts')).trustSystemCertificates()
     const { runInProcess } = await import('./stack/runInProcess.ts')
     await runInProcess(verb, args)
   })

@@ -73,6 +73,8 @@ export interface App {
   /** For the command line. It is not in the contract, which cannot carry streams of bytes. */
   readonly createTaskRunner: ReturnType<typeof createTerminalsFeature>['createTaskRunner']
   createOneOffRunner(caller: Caller): (request: OneOffRequest, signal: AbortSignal) => Promise<number>
+  /** For the command line, which runs no background checks. */
+  readonly findContainerFiles: ReturnType<typeof createStacksFeature>['findContainerFiles']
   status(): AppStatus
   /**
    * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
@@ -387,6 +389,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     countUnsavedDrafts: drafts.countUnsaved,
     transferSource: alwaysOn.transferSource,
     nodeHost: (...args) => nodeConnections.host(...args),
+    findContainerFiles: stacks.findContainerFiles,
     createTaskRunner: terminals.createTaskRunner,
     createOneOffRunner: (caller) => (request, signal) =>
       withOneOffTask(core, previewTools(clusters.connection(request.connectionId), caller), request, signal),

@@ -9,12 +9,11 @@ import { INTERRUPTED_EXIT_CODE, sanitize } from './terminal.ts'
 export async function showLogs(session: Session): Promise<number> {
   const { client, connectionId, options, terminal } = session
   const { stack, follow, tail, since, index } = options
-  const services = await findServices(session)
   // A stack's log also follows the services that a deploy adds.
   const target =
     options.services.length === 0
       ? ({ kind: 'stack', id: stack } as const)
-      : { kind: 'services' as const, ids: services.map(({ id }) => id) }
+      : { kind: 'services' as const, ids: (await findServices(session)).map(({ id }) => id) }
   const tasks = new Map<string, Task>()
   const nameOf = (id: string) => toShortName(tasks.get(id)?.name ?? id.slice(0, 12), stack)
   let width = 0
@@ -43,6 +42,8 @@ export async function showLogs(session: Session): Promise<number> {
       }
     }
   } catch (error) {
+    // This names the cause if the stack does not exist, or if the host is not a manager.
+    if (!signal.aborted && tasks.size === 0) await findServices(session)
     if (!signal.aborted) throw error
   }
   return signal.aborted ? INTERRUPTED_EXIT_CODE : code

@@ -1,14 +1,20 @@
 // Lists a stack's services with their state, nodes, version and addresses.
 import { isDatabasePort } from '../../shared/databases/databasePorts.ts'
+import { AppError } from '../../shared/errors.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import { publishedPortUrl } from '../../shared/network/publishedPortUrl.ts'
 import { findRoutes } from '../../shared/network/siteCheckUrls.ts'
-import { findContainerFiles } from './findContainerFiles.ts'
 import { findServices, toShortName } from './findServices.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 import { formatImages, formatReason } from './status.ts'
 import { formatTable } from './terminal.ts'
+
+/** Returns the state that the session has already read. */
+async function readState({ client, connectionId }: Session, call: { readonly signal: AbortSignal }) {
+  for await (const change of client.cluster.watch({ connectionId }, call)) return change
+  throw new AppError('cancelled', 'The command was canceled.')
+}
 
 /** Returns the exit code, which is 0 also if a service is down. */
 export async function listServices(session: Session, report: Report): Promise<number> {
@@ -16,34 +22,28 @@ export async function listServices(session: Session, report: Report): Promise<nu
   const { stack } = options
   const services = await findServices(session)
   const call = { signal: session.startDeadline() }
-  const [allNodes, revisions] = await Promise.all([
-    client.nodes.list({ connectionId }, call),
-    client.stacks.revisions({ connectionId, stack }, call),
-  ])
-  report.services = await Promise.all(
-    services.map(async (service) => {
-      const { id, name, image, health, running, desired, nextRunAt, ports } = service
-      const tasks = (await client.services.tasks({ connectionId, service: id }, call)).filter(
-        ({ phase }) => phase === 'running',
-      )
-      const runsOn = new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))
-      const published = ports.map((port) => {
-        const url = isDatabasePort(service, port.target) ? null : publishedPortUrl(port, allNodes, runsOn)
-        return url?.url ?? `${port.published ?? ''}->${port.target}/${port.protocol}`
-      })
-      return {
-        name,
-        image,
-        health,
-        running,
-        desired,
-        nextRunAt,
-        runningImages: [...new Set(tasks.map((task) => task.image))],
-        nodes: allNodes.flatMap((node) => (runsOn.has(node.id) ? node.hostname : [])),
-        addresses: [...new Set([...findRoutes(service).map(({ url }) => url), ...published])],
-      }
-    }),
-  )
+  const revisions = await client.stacks.revisions({ connectionId, stack }, call)
+  const { nodes: allNodes = [], tasks: allTasks = [] } = await readState(session, call)
+  report.services = services.map((service) => {
+    const { id, name, image, health, running, desired, nextRunAt, ports } = service
+    const tasks = allTasks.filter(({ serviceId, phase }) => serviceId === id && phase === 'running')
+    const runsOn = new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))
+    const published = ports.map((port) => {
+      const url = isDatabasePort(service, port.target) ? null : publishedPortUrl(port, allNodes, runsOn)
+      return url?.url ?? `${port.published ?? ''}->${port.target}/${port.protocol}`
+    })
+    return {
+      name,
+      image,
+      health,
+      running,
+      desired,
+      nextRunAt,
+      runningImages: [...new Set(tasks.map((task) => task.image))],
+      nodes: allNodes.flatMap((node) => (runsOn.has(node.id) ? node.hostname : [])),
+      addresses: [...new Set([...findRoutes(service).map(({ url }) => url), ...published])],
+    }
+  })
   const rows = report.services.map(({ name, image, nodes = [], addresses = [], ...each }) => [
     toShortName(name, stack),
     each.health === 'complete'
@@ -60,7 +60,9 @@ export async function listServices(session: Session, report: Report): Promise<nu
       ? rows.map(([name = '']) => name)
       : formatTable([['SERVICE', 'STATE', 'NODE', 'VERSION', 'ADDRESS'], ...rows])),
   )
-  const files = options.namesOnly ? [] : await findContainerFiles(session, revisions, services)
+  const files = options.namesOnly
+    ? []
+    : await session.findContainerFiles({ connectionId, services }, session.startDeadline())
   terminal.err(...files.map((each) => `Warning: ${formatReason(each)}`))
   return 0
 }

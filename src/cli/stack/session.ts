@@ -24,6 +24,7 @@ export interface Session {
   readonly client: Client
   readonly runInTask: ReturnType<App['createTaskRunner']>
   readonly withOneOffTask: ReturnType<App['createOneOffRunner']>
+  readonly findContainerFiles: App['findContainerFiles']
   readonly connectionId: string
   readonly address: string
   readonly options: Options
@@ -72,9 +73,12 @@ export async function withSession<T>(
     })
     const caller = identifyCaller(user, env)
     const client = localClient(contract, app.handlers, caller, { mapOutput: withTerminalHints })
+    const { findContainerFiles } = app
     const runners = {
       runInTask: app.createTaskRunner(caller),
       withOneOffTask: app.createOneOffRunner(caller),
+      findContainerFiles: (...args: Parameters<typeof findContainerFiles>) =>
+        findContainerFiles(...args).then(withTerminalHints),
     }
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })

@@ -3,7 +3,6 @@ import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
-import { findContainerFiles } from './findContainerFiles.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
@@ -25,7 +24,7 @@ export async function showStatus(session: Session, report: Report): Promise<numb
     kind === 'quorumLost' ||
     ids.has(link?.id ?? '') ||
     (kind === 'deployIncomplete' && subject === stack)
-  const files = await findContainerFiles(session, revisions, services)
+  const files = await session.findContainerFiles({ connectionId, services }, call.signal)
   const reasons = [...cluster.reasons.filter(isRelevant), ...files]
   const ongoing = cluster.ongoing.filter(isRelevant)
   const worst = reasons.find(({ severity }) => severity === 'critical') ?? reasons[0]

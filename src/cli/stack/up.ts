@@ -22,14 +22,19 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
   return withSession({ ...options, stack: project.stack }, terminal, async (session) => {
     const { client, connectionId, address, startDeadline } = session
     const target = { connectionId, stack: project.stack }
-    const revisions = client.stacks.revisions(target, { signal: startDeadline() })
-    const [newest] = await withStatus(session, () => `Connecting to ${address}`, revisions)
+    const call = { signal: startDeadline() }
+    const reading = Promise.all([
+      client.stacks.revisions(target, call),
+      client.stacks.list({ connectionId }, call),
+    ])
+    const [[newest], stacks] = await withStatus(session, () => `Connecting to ${address}`, reading)
+    const isRunning = stacks.some(({ name, services }) => name === project.stack && services > 0)
     const commit = project.source.code ? `: ${formatCode(project.source.code)}` : ''
     if (!options.quiet || canConfirm(session)) terminal.out(`${project.stack} on ${address}${commit}`)
     const stored = newest?.filesUnavailable ? undefined : newest && { ...target, revision: newest.id }
     const last = stored && (await client.stacks.revision(stored, { signal: startDeadline() })).source
     const previous = last && readProjectRecord(last)
-    const isNew = await checkOrigin(session, previous, isOtherRepository(project.source, last))
+    const isNew = await checkOrigin(session, isRunning, previous, isOtherRepository(project.source, last))
     const completed = last ? await withForgottenFlags(session, project, last) : project
     const source = await translate(session, completed, isNew, report)
     const plan = async (isBuilt = false): Promise<StackPlan> => {
@@ -49,16 +54,13 @@ export async function up(options: Options, terminal: Terminal, report: Report): 
 /** Returns true for a new stack. Throws if the name belongs to a stack or a Compose project that `up` would damage. */
 async function checkOrigin(
   { client, connectionId, options, startDeadline }: Session,
+  isRunning: boolean,
   previous: ProjectRecord | null | undefined,
   isUnrelated: boolean,
 ): Promise<boolean> {
   const { stack } = options
   const call = { signal: startDeadline() }
-  if (
-    !(await client.stacks.list({ connectionId }, call)).some(
-      ({ name, services }) => name === stack && services > 0,
-    )
-  ) {
+  if (!isRunning) {
     const running = (await client.standalone.nodeProjects({ connectionId }, call)).find(
       (each) => each.name === stack && each.running > 0,
     )

@@ -28,6 +28,8 @@ export interface ActionTools {
    * after this call. Previews get the cached state. Throws if the swarm cannot be read.
    */
   clusterState(signal: AbortSignal): Promise<ClusterState>
+  /** Until the returned function is called, `clusterState` behaves as in a `run` that begins now. */
+  readonly shareState?: () => () => void
   /**
    * Provides access to a node's Docker API and shell. The host is shared, so do not close it. Throws a
    * `nodeLink.*` or `ssh.*` error if the node cannot be reached.

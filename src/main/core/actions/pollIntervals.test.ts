@@ -25,7 +25,7 @@ async function watchRollout(replicas: number) {
   await Promise.all(
     services.map(async ({ ID }, index) => {
       await sleep(index * 100)
-      await Array.fromAsync(runPoller(watchServiceUpdate(ID, false, { read }), deps, stop))
+      for await (const _ of runPoller(watchServiceUpdate(ID, false, { read }), deps, stop));
     }),
   )
   const count = (fromMs: number) =>

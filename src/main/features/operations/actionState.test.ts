@@ -144,6 +144,18 @@ describe('the cluster state of an action', () => {
     expect(namesOf(await tools.clusterState(signal))).toContain('db')
   })
 
+  it('is read once more for the checks of a step that shares it, and again after them', async () => {
+    const { start, add } = await setUp()
+    const tools = await start(removeWeb, (each) => each.clusterState(signal))
+    add('db')
+    const stopSharing = tools.shareState?.()
+    expect(namesOf(await tools.clusterState(signal))).toContain('db')
+    add('cache')
+    expect(namesOf(await tools.clusterState(signal))).not.toContain('cache')
+    stopSharing?.()
+    expect(namesOf(await tools.clusterState(signal))).toContain('cache')
+  })
+
   it('has the tasks of every changed service in a large swarm, and skips the other tasks', async () => {
     const names = Array.from({ length: 130 }, (_, index) => `s${index}`)
     const { swarm, stateIn, count } = await setUp(names, 8)

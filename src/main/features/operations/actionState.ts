@@ -9,6 +9,8 @@ export interface ActionState {
   readonly read: (signal: AbortSignal) => Promise<ClusterState>
   /** From now on, each call of `read` waits for a new read, so that a step sees the effects of earlier steps. */
   onAccepted(): void
+  /** See `ActionTools.shareState`. */
+  readonly share: () => () => void
 }
 
 /**
@@ -20,17 +22,21 @@ export function createActionState(
   service: string | undefined,
   runSignal: AbortSignal,
 ): ActionState {
-  const startedAt = performance.now()
-  let isAccepted = false
+  let sharedSince: number | null = performance.now()
   const serviceState = service === undefined ? null : getFeed().readForService(service, runSignal)
   // The action can fail before it requests the state.
   serviceState?.catch(() => {})
   return {
     read: (signal) => {
       const now = performance.now()
-      if (isAccepted) return getFeed().readSince(now, signal)
-      return serviceState ?? getFeed().readSince(Math.max(startedAt, now - MAX_AGE_MS), signal)
+      if (sharedSince === null) return getFeed().readSince(now, signal)
+      return serviceState ?? getFeed().readSince(Math.max(sharedSince, now - MAX_AGE_MS), signal)
     },
-    onAccepted: () => void (isAccepted = true),
+    onAccepted: () => void (sharedSince = null),
+    share: () => {
+      const before = sharedSince
+      sharedSince = performance.now()
+      return () => void (sharedSince = before)
+    },
   }
 }

@@ -145,7 +145,8 @@ export class Operations {
       work.signal.throwIfAborted()
       const getFeed = () => clusters.get(connectionId).feed
       const state = createActionState(getFeed, this.#deps.actions.onlyService(action), signal)
-      const actionTools = { ...tools({ id: connectionId, name }, caller), clusterState: state.read }
+      const stateTools = { clusterState: state.read, shareState: state.share }
+      const actionTools = { ...tools({ id: connectionId, name }, caller), ...stateTools }
       const service = getSiteCheckService(action)
       const siteGuard =
         service === undefined

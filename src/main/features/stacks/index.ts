@@ -33,7 +33,7 @@ import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { listLeftOutMounts } from './plan/listProjectServices.ts'
 import { syncStacks } from './sharedHistory/syncStacks.ts'
-import { watchContainerFiles } from './watchContainerFiles.ts'
+import { findContainerFiles, watchContainerFiles, type ContainerFilesRequest } from './watchContainerFiles.ts'
 import { listKeptImages } from './revisions/keptImages.ts'
 import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
@@ -45,7 +45,6 @@ export { exportRevision, importRevisions, type StackStores } from './revisions/r
 export { getSavedVariables, hasAllValues } from './revisions/inheritedVariables.ts'
 export { seedDemoRevisions } from './revisions/demoRevisions.ts'
 export { syncStacks }
-export { toContainerFilesFinding } from './watchContainerFiles.ts'
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 export { deployPlan } from './deploy/deployStack.ts'
 export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.ts'
@@ -179,6 +178,8 @@ export function createStacksFeature(
         : listStackRepositories(store.database).filter((each) => isSameLocalRepository(each.url, url)),
     stacks,
     sharedHistory,
+    findContainerFiles: (request: ContainerFilesRequest, signal: AbortSignal) =>
+      findContainerFiles({ clusters }, stacks, request, signal),
     followContainerFiles: watchContainerFiles({ clusters, work, deps }, sharedHistory, stacks),
     unfinishedDeploys: watchUnfinishedDeploys(
       { clusters, store, work, deps },

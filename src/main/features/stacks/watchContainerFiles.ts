@@ -14,7 +14,12 @@ import type { StackTools } from './stackTools.ts'
 const CHECK_INTERVAL_MS = 15 * 60_000
 const DELAY_MS = 15_000
 
-export function toContainerFilesFinding(
+export interface ContainerFilesRequest {
+  readonly connectionId: string
+  readonly services: ReadonlyArray<{ readonly id: string; readonly name: string }>
+}
+
+function toContainerFilesFinding(
   { id, name }: { readonly id: string; readonly name: string },
   risks: readonly DataRisk[] = [],
 ): HealthReason | [] {
@@ -31,29 +36,45 @@ export function toContainerFilesFinding(
   }
 }
 
+/** Sends no request for services without left-out mounts. Call `history.sync` for their stacks first. */
+export async function findContainerFiles(
+  { clusters }: Pick<Core, 'clusters'>,
+  { revisions, nodeHost }: StackTools,
+  { connectionId, services }: ContainerFilesRequest,
+  signal: AbortSignal,
+): Promise<HealthReason[]> {
+  const { state } = clusters.get(connectionId).feed
+  const problems = await checkContainerFiles([], {
+    engine: await clusters.engine(connectionId, signal),
+    state,
+    nodes: state.nodes,
+    signal,
+    nodeHost: (nodeId, each) => nodeHost(connectionId, nodeId, each),
+    projectServices: [],
+    removedIds: new Set(services.map(({ id }) => id)),
+    leftOutMounts: async (stack) => listLeftOutMounts(revisions.list(state.info?.swarmId ?? '', stack)),
+  })
+  const { dataRisks } = listRisks(problems)
+  return services.flatMap((each) => toContainerFilesFinding(each, dataRisks))
+}
+
 export function watchContainerFiles(
   { clusters, work, deps }: Pick<Core, 'clusters' | 'work' | 'deps'>,
   history: SwarmHistory,
-  { revisions, nodeHost }: StackTools,
+  stacks: StackTools,
 ) {
-  async function check(id: string, feed: ClusterFeed): Promise<void> {
-    const [{ state }, { signal }] = [feed, work]
-    const services = [...state.services.values()]
+  async function check(connectionId: string, feed: ClusterFeed): Promise<void> {
+    const services = [...feed.state.services.values()]
     const built = services.flatMap(({ image, stack }) => (parseBuiltImage(image) ? stack : []))
-    await syncStacks(history, id, built, signal, { ifChanged: true })
-    const problems = await checkContainerFiles([], {
-      engine: await clusters.engine(id, signal),
-      state,
-      nodes: state.nodes,
-      signal,
-      nodeHost: (nodeId, each) => nodeHost(id, nodeId, each),
-      projectServices: [],
-      removedIds: new Set(state.services.keys()),
-      leftOutMounts: async (stack) => listLeftOutMounts(revisions.list(state.info?.swarmId ?? '', stack)),
-    })
-    const { dataRisks } = listRisks(problems)
-    const containerFiles = services.flatMap((each) => toContainerFilesFinding(each, dataRisks))
-    if (dataRisks || feed.state.containerFiles?.length) feed.setCheckResults({ containerFiles })
+    await syncStacks(history, connectionId, built, work.signal, { ifChanged: true })
+    const containerFiles = await findContainerFiles(
+      { clusters },
+      stacks,
+      { connectionId, services },
+      work.signal,
+    )
+    if (containerFiles.length > 0 || feed.state.containerFiles?.length)
+      feed.setCheckResults({ containerFiles })
   }
 
   return (id: string, feed: ClusterFeed): (() => void) => {

@@ -9,6 +9,7 @@ import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { tagImage } from '../../../core/docker/api/images.ts'
 import { repositoryOf } from '../../../core/images/repoDigests.ts'
+import { listNodes } from '../../../core/state/read/nodes.ts'
 import {
   buildDockerfile,
   buildOnNode,
@@ -91,16 +92,15 @@ export const createCopyStep = (
   title: 'Copy the images to the nodes',
   async *run(steps, stop) {
     try {
-      const nodes = [...(await tools.clusterState(stop)).nodes.values()]
+      const nodes = await listNodes(await steps.engine(stop), stop)
       const [copiedTo, skipped] = [new Set<string>(), new Set<string>()]
       for (const located of locateImages(services, nodes, await readNodeImages(nodes, tools, stop))) {
         const tag = services.find((each) => located.services.includes(each))?.image ?? ''
         const { received, missing } = yield* streamOutput((log) =>
           distribute(located, tag, { tools, steps, log }, stop),
         )
-        // This also refreshes the cached state, from which the next plan reads the new labels.
-        const lost = describeLostTasks(located, await tools.clusterState(stop), missing)
-        if (lost !== null) throw new AppError('image.unresolved', lost.message, { hint: lost.hint })
+        const lost = missing.length > 0 && describeLostTasks(located, await tools.clusterState(stop), missing)
+        if (lost) throw new AppError('image.unresolved', lost.message, { hint: lost.hint })
         for (const each of missing) skipped.add(each)
         for (const { hostname } of received) copiedTo.add(hostname)
       }

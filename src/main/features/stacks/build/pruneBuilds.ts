@@ -25,7 +25,10 @@ export async function* withPrunedBuilds(
   const prune = async (signal: AbortSignal): Promise<string[]> => {
     const engine = await steps.engine(signal)
     // Services of other stacks count too, because a duplicate shares its images with the original.
-    const live = await readLiveSwarm(engine, signal, { configs: [] })
+    const [live, state] = await Promise.all([
+      readLiveSwarm(engine, signal, { configs: [] }),
+      tools.clusterState(signal),
+    ])
     const name = buildRepositoryOf(stack)
     // Stacks such as `my_app` and `my-app` share a repository.
     const others = [
@@ -54,7 +57,8 @@ export async function* withPrunedBuilds(
       ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
     ])
     const retained = { images, labels, names: new Set([localImageName(name)]) }
-    const failedHosts = await pruneLocalImages(engine, tools, { name, retained }, signal)
+    const nodeTools = { ...tools, clusterState: async () => state }
+    const failedHosts = await pruneLocalImages(engine, nodeTools, { name, retained }, signal)
     return failedHosts.map((host) => `Unused images were not removed from ${host}`)
   }
   const hasNewBuild = services.some(

@@ -47,7 +47,7 @@ type Phase = { readonly kind: 'queued'; readonly holder: string } | Preparation 
 interface TurnRequest {
   readonly stack: string
   readonly action: Action
-  /** If it is already known, it runs while another deploy holds the lock. */
+  /** If it is already known, it runs before the lock is requested. */
   readonly preparation?: Preparation | undefined
 }
 
@@ -60,8 +60,13 @@ export async function deployInTurn(
   const requested = action.kind === 'stack.deploy' ? action.requested : undefined
   const requestedAtMs = requested === undefined ? Date.now() : Date.parse(requested.at)
   const lock = tools.stacks.history.createLock(tools.connection.id, stack, describeAuthor(tools.caller))
+  // After an error, the cluster is read again, and the next reader waits for that or fails.
+  const refreshState = (each: AbortSignal) => tools.clusterState(each).catch(() => {})
   const takeTurn = async (current: Engine, each: AbortSignal, after?: Phase): Promise<Phase> => {
     let next: Phase | undefined
+    // The checks share one state. It is read under the lock, while the stack is planned.
+    const stopSharing = tools.shareState?.()
+    if (stopSharing) void refreshState(each)
     try {
       const preparation = after?.kind === 'preparation' ? after : undefined
       return (next = await start(current, each, {
@@ -70,12 +75,16 @@ export async function deployInTurn(
         preparation,
       }))
     } finally {
+      stopSharing?.()
       // A long build must not hold back a rollback.
       if (next?.kind !== 'started') await lock.release()
     }
   }
-  const holder = await lock.tryAcquire(signal)
-  let phase: Phase = holder === null ? await takeTurn(engine, signal) : (known ?? { kind: 'queued', holder })
+  const tryTurn = async (): Promise<Phase> => {
+    const holder = await lock.tryAcquire(signal)
+    return holder === null ? takeTurn(engine, signal) : { kind: 'queued', holder }
+  }
+  let phase: Phase = known ?? (await tryTurn())
   const getDeploy = () => (phase.kind === 'started' ? phase : undefined)
   const listWarnings = () => [...(getDeploy()?.warnings ?? []), ...lock.listWarnings()]
   const planStep: Step = {
@@ -95,7 +104,10 @@ export async function deployInTurn(
   async function* run(steps: StepTools, stop: AbortSignal): AsyncGenerator<StepStatus> {
     let waited: StepStatus['steps'] = []
     while (phase.kind !== 'started') {
-      const [earlier, pending] = [waited, [...listStepsBeforeTurn(phase, lock, stack), planStep]]
+      const [earlier, pending] = [
+        waited,
+        [...listStepsBeforeTurn(phase, lock, stack, refreshState), planStep],
+      ]
       const summary = { done: () => 'Started', describeState: () => 'Nothing was applied' }
       try {
         for await (const status of runSteps(pending, summary, steps, stop)) {
@@ -131,10 +143,23 @@ export async function deployInTurn(
   }
 }
 
-function listStepsBeforeTurn(phase: Exclude<Phase, AcceptedDeploy>, lock: StackLock, stack: string): Step[] {
+function listStepsBeforeTurn(
+  phase: Exclude<Phase, AcceptedDeploy>,
+  lock: StackLock,
+  stack: string,
+  refreshState: (signal: AbortSignal) => Promise<unknown>,
+): Step[] {
   if (phase.kind === 'queued') return [createWaitStep(lock, stack, phase.holder)]
   const steps = phase.steps.map((step, index) => ({ id: String(index), ...step }))
-  return [...steps, { ...createWaitStep(lock, stack, 'other deploys'), needs: steps.map(({ id }) => id) }]
+  const wait = createWaitStep(lock, stack, 'other deploys')
+  const run: Step['run'] = async function* (tools, stop) {
+    // The next plan takes the cached state, which must have the labels that the steps gave the nodes.
+    const refreshing = refreshState(stop)
+    const result = yield* wait.run(tools, stop)
+    await refreshing
+    return result
+  }
+  return [...steps, { ...wait, run, needs: steps.map(({ id }) => id) }]
 }
 
 async function* followDeploy(deploy: AcceptedDeploy, lock: StackLock, steps: StepTools, stop: AbortSignal) {
