@@ -118,7 +118,10 @@ test('Deploy builds the newest commit of a project from Git', async ({ demo, swa
     await main.getByRole('link', { name: 'Open blog' }).click()
   }
   writeFileSync(join(cwd, 'Dockerfile'), 'FROM nginx:1.27\nCOPY index.html /\n')
-  writeFileSync(join(cwd, 'compose.yaml'), 'services: { web: { build: ., restart: always } }')
+  writeFileSync(
+    join(cwd, 'compose.yaml'),
+    `services: { web: { build: ., restart: always, ports: ['8098:80'], volumes: ['media:/media'] } }\nvolumes: { media: }`,
+  )
   commit('First post')
 
   await demo.goTo('deploy')
@@ -137,4 +140,18 @@ test('Deploy builds the newest commit of a project from Git', async ({ demo, swa
   await deploy()
   await expect(main).toContainText('Second post')
   await expect(page.getByText('Draft discarded')).toBeHidden()
+
+  await test.step('a note’s button makes a choice, which the next deploy keeps', async () => {
+    commit('Third post')
+    await main.getByRole('link', { name: 'Deploy', exact: true }).click()
+    await main.getByText('Details', { exact: true }).click()
+    await expect(main.locator('[data-code="plan.downtime"]')).toContainText('a writable mount')
+    await demo.button('Let the tasks of web overlap').click()
+    await expect(demo.button('Remove the check of web')).toBeVisible()
+    await deploy()
+    commit('Fourth post')
+    await main.getByRole('link', { name: 'Deploy', exact: true }).click()
+    await expect(stack.summary).toContainText('1 image will be built')
+    await expect(main.locator('[data-code="plan.downtime"]')).toBeHidden()
+  })
 })
