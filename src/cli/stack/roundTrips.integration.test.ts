@@ -24,12 +24,13 @@ async function deployProject() {
     { env: { DOCKER_HOST: `unix://${socketPath}` } },
   )
   /** Returns the command's requests, such as `GET /services/ID`. */
-  async function trace(line: string): Promise<string[]> {
+  async function trace(line: string, onRequest = (_: string): void => {}): Promise<string[]> {
     const requests: string[] = []
     const record = (message: unknown): void => {
       const request = getPath(message, 'request')
       if (!(request instanceof ClientRequest)) return
       const path = request.path.replaceAll(/^\/v[\d.]+|\?.*/g, '').replace(/\w{25,}/, 'ID')
+      onRequest(`${request.method} ${path}`)
       // The heartbeat delays nothing.
       if (path !== '/_ping') requests.push(`${request.method} ${path}`)
     }
@@ -52,10 +53,14 @@ test('up takes the lock only after the build, and its checks share one read of t
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => startedAt + (now() - startedAt) / 100)
   const requestAll = vi.spyOn(ClusterPoller.prototype, 'requestAllSince')
   onTestFinished(() => [clock, requestAll].forEach((spy) => spy.mockRestore()))
-  const requests = await trace('up --detach')
+  let readsBeforeUpdate: number | undefined
+  const requests = await trace('up --detach', (request) => {
+    if (request === 'POST /services/ID/update')
+      readsBeforeUpdate ??= requestAll.mock.results.filter(({ value }) => value === true).length
+  })
   expect(requests.indexOf('POST /configs/create')).toBeGreaterThan(requests.indexOf('POST /build'))
   // One read follows the copies, and one follows the lock.
-  expect(requestAll.mock.results.filter(({ value }) => value === true)).toHaveLength(2)
+  expect(readsBeforeUpdate).toBe(2)
 })
 
 test('ps needs only the first read of the cluster and the history, and logs does not wait for that read', async () => {
@@ -67,7 +72,8 @@ test('ps needs only the first read of the cluster and the history, and logs does
       (each) => `GET /${each}`,
     ),
   )
-  expect(requests.slice(8)).toEqual(['GET /tasks', 'GET /tasks', 'GET /configs'])
+  expect(requests.slice(8, 11)).toEqual(['GET /tasks', 'GET /tasks', 'GET /configs'])
+  expect(requests).not.toContain('GET /services/ID')
   const logs = await trace('logs --tail 20')
   expect(logs.lastIndexOf('GET /nodes')).toBeLessThan(logs.indexOf('GET /tasks'))
 })

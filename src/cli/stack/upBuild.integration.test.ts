@@ -214,6 +214,14 @@ test('asks again, and does not rebuild, if the stack changed during the build', 
   expect([confirm.mock.calls.length, engine.builds.length]).toEqual([2, 2])
 })
 
+test('asks again if the stack changed before the first confirmation', async () => {
+  const { run, create, countRevisions } = await start()
+  const confirm = vi.fn(async () => false)
+  confirm.mockImplementationOnce(async () => (await create({ 'page.txt': 'newer' }).run('up')).code === 0)
+  expect(await run(1, 'up', { confirm })).toContain('Review the new plan.')
+  expect(await countRevisions()).toBe(1)
+})
+
 test('keeps the images of five revisions', async () => {
   const { engine, run, write } = await start()
   for (const page of ['1', '2', '3', '4', '5', '6']) {

@@ -12,7 +12,7 @@ import {
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
 import { fillMissingSecrets } from './customRoutes.ts'
-import { confirmNode } from './inspectNode.ts'
+import { confirmNode, inspectNode } from './inspectNode.ts'
 import type { NoFallbackManagerError } from './nodeConnections.ts'
 
 it.each([
@@ -34,6 +34,16 @@ it.each([
     expect(result).toBe(isAccepted ? 'accepted' : 'nodeLink.otherMachine')
   },
 )
+
+it('checks only the identity for a command, and claims no root access', async () => {
+  const docker = await fakeEngine(bodiesByPath({ '/info': { Swarm: { NodeID: 'n1' } } }))
+  onTestFinished(() => docker.close())
+  const inspect = (nodeId: string) =>
+    inspectNode(fakeHost({ engine: docker.engine }), nodeId, false, never, () => {}, { isOneShot: true })
+  expect(await inspect('n1')).toEqual({ kind: 'node', facts: { latencyMs: null, engineVersion: '26.1' } })
+  expect(docker.urls()).toEqual(['/info'])
+  await expect(inspect('n2')).rejects.toMatchObject({ code: 'nodeLink.otherMachine' })
+})
 
 it.each([
   ['node1', 'locked', true],
