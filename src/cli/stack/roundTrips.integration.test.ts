@@ -24,13 +24,13 @@ async function deployProject() {
     { env: { DOCKER_HOST: `unix://${socketPath}` } },
   )
   /** Returns the command's requests, such as `GET /services/ID`. */
-  async function trace(line: string, onRequest = (_: string): void => {}): Promise<string[]> {
+  async function trace(line: string, onRequest?: (request: string) => void): Promise<string[]> {
     const requests: string[] = []
     const record = (message: unknown): void => {
       const request = getPath(message, 'request')
       if (!(request instanceof ClientRequest)) return
       const path = request.path.replaceAll(/^\/v[\d.]+|\?.*/g, '').replace(/\w{25,}/, 'ID')
-      onRequest(`${request.method} ${path}`)
+      onRequest?.(`${request.method} ${path}`)
       // The heartbeat delays nothing.
       if (path !== '/_ping') requests.push(`${request.method} ${path}`)
     }
