@@ -62,6 +62,16 @@ test('a service from an earlier release gets start-first only with its next chan
   expect((await run(`rollback ${name} 1`)).deploy?.detail).toBe('No changes')
 })
 
+test('the choice that a note offers lets a site with a volume overlap', async () => {
+  const { run } = create('volumes: ["media:/media"]', 'volumes: { media: }')
+  await run('up', '1')
+  const { plan } = await run('up --dry-run', '2')
+  const [choice] = plan?.findings.find(({ code }) => code === 'plan.downtime')?.choices ?? []
+  const update = await run(`up --choose ${choice?.id}=${choice?.way}`, '2')
+  expect([update.code, update.item('web')?.note]).toEqual([0, expect.stringContaining('start-first')])
+  expect((await run('up --dry-run', '3')).item('web')?.note).toContain('start-first')
+})
+
 test('after an automatic rollback, the result names what stays new, and the next deploys work', async () => {
   const { run, name } = create(
     `${CHECK}, depends_on: { migrate: { condition: service_completed_successfully } }`,
