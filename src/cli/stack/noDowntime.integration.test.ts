@@ -72,6 +72,16 @@ test('the choice that a note offers lets a site with a volume overlap', async ()
   expect((await run('up --dry-run', '3')).item('web')?.note).toContain('start-first')
 })
 
+test('a server is found in the configuration that a proxy’s Dockerfile copies', async () => {
+  const project = createProjectFolder('proxied', {
+    'compose.yaml': 'services: { web: { image: python }, proxy: { build: ./proxy, depends_on: [web] } }',
+    'proxy/Dockerfile': 'FROM nginx\nCOPY *.conf /etc/nginx/conf.d/\n',
+    'proxy/site.conf': 'server { location / { proxy_pass http://web:8000; } }',
+  })
+  const { out, err } = await project.run(`up --dry-run --host unix://${demo.socketPath}`)
+  expect(out + err).toContain('web (port 8000) will get a health check')
+})
+
 test('after an automatic rollback, the result names what stays new, and the next deploys work', async () => {
   const { run, name } = create(
     `${CHECK}, depends_on: { migrate: { condition: service_completed_successfully } }`,

@@ -18,6 +18,7 @@ it.each([
   [':80 {\n  reverse_proxy /api/* api:3000\n  php_fastcgi {$APP}:9000\n}', ['api:3000', 'web:9000']],
   ['reverse_proxy {\n  to {$OTHER:web}:8000 api:8000\n}', ['web:8000', 'api:8000']],
   ['# proxy_pass http://web:8000;\nserver_name web;\nset $kind api;', []],
+  ['return 200 "Welcome to web";\nOur server web is fast.', []],
   ['proxy_pass http://web.example.com;\nproxy_pass http://tasks.web:80;', []],
 ])('finds the upstreams of %j', (config, upstreams) => expect(read(config)).toEqual(upstreams))
 
@@ -30,5 +31,5 @@ it('lists only the copies that configure the proxy', () => {
     'dist /usr/share/nginx/html',
   ]
   const stages = readDockerfileStages(['FROM nginx', ...copies].join('\nCOPY '))
-  expect(listProxyConfigSources(stages)).toEqual(['nginx.conf', 'conf', 'Caddyfile'])
+  expect(listProxyConfigSources(stages)).toEqual(['nginx.conf', 'conf/*.conf', 'Caddyfile'])
 })

@@ -3,15 +3,16 @@ import type { DockerfileStages } from './dockerfileStages.ts'
 
 const CONFIG_PATH =
   /\/Caddyfile$|^\/(?:etc|opt|usr\/local)\/(?:\S*\/)?(?:nginx|caddy)(?:\/(?:[^/]+\.(?:conf|template)|conf|conf\.d|http\.d|templates|sites-\w+|server_blocks)(?:\/.*)?)?\/?$/
-const DIRECTIVE = /(?<![\w$-])(\w+_pass|server|set \$\w+|reverse_proxy|php_fastcgi|-*to)[ \t=]+([^;{}\n]+)/g
+const DIRECTIVE =
+  /(?:^|[;{}])[ \t]*(\w+_pass|server|set \$\w+|reverse_proxy|php_fastcgi|to)[ \t]+([^;{}\n]+)/gm
 const ADDRESS = /^["']?(?:(\w+):\/\/)?([\w.-]+)(?::(\d+))?(?![\w.:-])/
 
 export const isProxyConfigPath = (path: string): boolean => CONFIG_PATH.test(path)
 
-/** Returns the paths in the build context that become the image's proxy configuration. */
+/** Returns the paths in the build context that become the image's proxy configuration. They may have wildcards. */
 export const listProxyConfigSources = (stages: DockerfileStages | null): string[] =>
   (stages?.copies ?? []).flatMap(({ sources, destination }) =>
-    isProxyConfigPath(destination ?? '') ? sources.map((each) => each.replace(/(^|\/)[^/]*[*?].*/, '')) : [],
+    isProxyConfigPath(destination ?? '') ? sources : [],
   )
 
 /** @param env the proxy's variables, which both programs' images substitute in the configuration */

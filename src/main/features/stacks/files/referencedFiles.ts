@@ -77,7 +77,11 @@ export const findBuildFiles = (root: Record<string, unknown>, expand: Expand): s
 export const findProxyConfigs = (root: Record<string, unknown>, expand: Expand, read: Expand): string[] =>
   listBuilds(root, expand).flatMap(({ dockerfile, target, toPaths }) => {
     const text = toPaths(listDockerfileNames(dockerfile)).map(read).find(Boolean) ?? ''
-    return toPaths(listProxyConfigSources(readDockerfileStages(text, target)))
+    const sources = listProxyConfigSources(readDockerfileStages(text, target))
+    // A wildcard needs its folder, unless that is the whole project.
+    return toPaths(sources.map((each) => each.replace(/(^|\/)[^/]*[*?].*/, ''))).filter(
+      (path) => path !== '.',
+    )
   })
 
 const listBuilds = (root: Record<string, unknown>, expand: Expand) =>

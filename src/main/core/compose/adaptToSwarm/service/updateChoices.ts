@@ -18,7 +18,7 @@ import {
   textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { isAtOrBelow } from '../../mountedFiles.ts'
+import { isCopiedBy } from '../../dockerfileStages.ts'
 import { isProxyConfigPath, listProxyConfigSources, listUpstreams } from '../../proxyConfig.ts'
 import { readReferencedFile } from '../referencedFiles.ts'
 import { expandPath, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
@@ -57,8 +57,8 @@ function readProxyConfig(context: RuleContext): string {
     .flat()
     .flatMap((bind) => (bind.context === context && isProxyConfigPath(bind.target) ? bind.files : []))
   const copied = listProxyConfigSources(readStages(context)).flatMap((source) => {
-    const folder = posix.join(buildContextOf(context) ?? '', source, '.')
-    return [...stack.files.values()].filter(({ path }) => isAtOrBelow(path, folder))
+    const pattern = posix.join(buildContextOf(context) ?? '', source)
+    return [...stack.files.values()].filter(({ path }) => isCopiedBy(pattern, path))
   })
   const configs = (seqIn(node, 'configs')?.items ?? []).filter(isMap).map((use) => {
     if (!isProxyConfigPath(textIn(use, 'target') ?? '')) return ''
@@ -67,8 +67,9 @@ function readProxyConfig(context: RuleContext): string {
     return file ?? expandVariables(context, textIn(config, 'content') ?? '')
   })
   const command = expandVariables(context, textsOf(valueOf(node, 'command')).join(' '))
+  const flags = [...command.matchAll(/(?<=\breverse-proxy\b.*)--to[ =](\S+)/g)].map(([, to]) => `to ${to}`)
   const files = [...mounted, ...copied].flatMap(({ text, encoding }) => (encoding === 'utf8' ? text : []))
-  return [...files, ...configs, ...(command.match(/(?<=\breverse-proxy\b.*)--to[ =]\S+/g) ?? [])].join('\n')
+  return [...files, ...configs, ...flags].join('\n')
 }
 
 export const runsBroker = (context: RuleContext): boolean =>
