@@ -19,6 +19,7 @@ import {
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { isCopiedBy } from '../../dockerfileStages.ts'
+import { bytesOf } from '../../load/decodeText.ts'
 import { isProxyConfigPath, listProxyConfigSources, listUpstreams } from '../../proxyConfig.ts'
 import { readReferencedFile } from '../referencedFiles.ts'
 import { expandPath, expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
@@ -68,7 +69,7 @@ function readProxyConfig(context: RuleContext): string {
   })
   const command = expandVariables(context, textsOf(valueOf(node, 'command')).join(' '))
   const flags = [...command.matchAll(/(?<=\breverse-proxy\b.*)--to[ =](\S+)/g)].map(([, to]) => `to ${to}`)
-  const files = [...mounted, ...copied].flatMap(({ text, encoding }) => (encoding === 'utf8' ? text : []))
+  const files = [...mounted, ...copied].map((file) => new TextDecoder().decode(bytesOf(file)))
   return [...files, ...configs, ...flags].join('\n')
 }
 
