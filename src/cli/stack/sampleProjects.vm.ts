@@ -1,11 +1,9 @@
 // Deploys the sample projects with `swarmdeck up` on three nodes, and expects Compose's answers. Their ports use
 // the routing mesh, which needs the VM's kernel. The registry has only the base images.
-import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { freshLab } from '../../../e2e/lab/freshLab.ts'
 import {
   sampleProjects,
   sendProbe,
@@ -15,11 +13,11 @@ import {
 import { eventually } from '../../testing/lab/eventually.ts'
 import {
   cleanVm,
+  copyDatabaseImages,
   hasVm,
   inVm,
   nfsServer,
   nodeAddress,
-  pipeToVm,
   VM_TIMEOUT_MS,
   writeVmSshConfig,
 } from '../../testing/lab/vmLab.ts'
@@ -36,19 +34,6 @@ const target: ProbeTarget = {
       ...(address === null ? [] : ['lab.sh', 'exec', `node${addresses.indexOf(address) + 1}`]),
       ...command,
     ),
-}
-
-/** The VM cannot build the database images, because it reaches no package mirror. */
-async function copyDatabaseImages(): Promise<void> {
-  if (inVm('ls', '/var/tmp/swarm-lab/registry/docker/registry/v2/repositories').includes('postgres')) return
-  const lab = await freshLab({ hosts: 1 })
-  try {
-    await lab.lab('databases')
-    const archive = execFileSync('tar', ['-cC', join(lab.folder, 'registry'), '.'], { maxBuffer: 2 ** 30 })
-    pipeToVm(archive, 'tar', '--skip-old-files', '-xC', '/var/tmp/swarm-lab/registry')
-  } finally {
-    await lab.down()
-  }
 }
 
 describe.skipIf(!hasVm)('after swarmdeck up', { timeout: 1_200_000 }, () => {

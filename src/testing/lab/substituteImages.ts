@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
+import { installMissing } from '../../../scripts/lab/debianPackages.ts'
 import { pinnedImage } from '../../shared/imageTags.ts'
 
 const scripts = join(import.meta.dirname, '../../../e2e/lab')
@@ -30,12 +31,19 @@ export function importImage(
   pipe(archive, 'docker', 'import', ...instructions.flatMap((each) => ['-c', each]), '-', image)
 }
 
-export const importNginx = (pipe: PipeToHost): void =>
+export const importNginx = (pipe: PipeToHost, image = pinnedImage('nginx')): void =>
   importImage(
     pipe,
-    pinnedImage('nginx'),
+    image,
     packProgram('nginx'),
     'CMD ["nginx", "-g", "daemon off;"]',
     'EXPOSE 80',
     'STOPSIGNAL SIGQUIT',
   )
+
+/** The image has the standard library and psycopg2. */
+export async function importPython(pipe: PipeToHost, image: string): Promise<void> {
+  const missing = await installMissing({ 'python3-psycopg2': ['/usr/lib/python3/dist-packages/psycopg2'] })
+  if (missing !== null) throw new Error(`Cannot make the Python image: ${missing}`)
+  importImage(pipe, image, packProgram('/usr/bin/python3', 'python'), 'CMD ["python"]')
+}

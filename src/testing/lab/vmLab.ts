@@ -3,6 +3,7 @@ import { execFileSync, spawn } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { freshLab } from '../../../e2e/lab/freshLab.ts'
 import type { AppDeps } from '../../main/core/deps.ts'
 import { eventually } from './eventually.ts'
 import { connectTestApp, type LabApp } from './labApp.ts'
@@ -47,6 +48,19 @@ export function forwardToVm(socketPath: string, target: string) {
   const options = ['-qN', '-o', 'StrictHostKeyChecking=no', '-o', 'UserKnownHostsFile=/dev/null']
   const login = ['-i', join(folder, 'id_ed25519'), `root@${vmAddress}`]
   return spawn('ssh', [...options, '-L', `${socketPath}:${target}`, ...login], { stdio: 'ignore' })
+}
+
+/** The VM cannot build the database images, because it reaches no package mirror. */
+export async function copyDatabaseImages(): Promise<void> {
+  if (inVm('ls', '/var/tmp/swarm-lab/registry/docker/registry/v2/repositories').includes('postgres')) return
+  const lab = await freshLab({ hosts: 1 })
+  try {
+    await lab.lab('databases')
+    const archive = execFileSync('tar', ['-cC', join(lab.folder, 'registry'), '.'], { maxBuffer: 2 ** 30 })
+    pipeToVm(archive, 'tar', '--skip-old-files', '-xC', '/var/tmp/swarm-lab/registry')
+  } finally {
+    await lab.down()
+  }
 }
 
 export const tryInVm = (...args: string[]): string => {
