@@ -1,115 +1,233 @@
-// Times `swarmdeck up` as a whole process, on three nodes. After a one-line change, it is compared with
-// `docker compose build`, `push` and `docker stack deploy --detach=false`. Without a change, it is compared with
-// `swarmdeck plan` of the same stack. `largeContext.ts` adds a large project over a slow link.
-import { execFile } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { cpus, loadavg } from 'node:os'
+// Compares `swarmdeck up` with Compose and with `docker stack deploy`, for a one-line change to ordinary projects
+// under traffic. Each measurement runs alone.
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { setTimeout as pause } from 'node:timers/promises'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
+import { makeTraefikImage } from '../src/testing/apps/traefikImage.ts'
+import {
+  projectA,
+  projectB,
+  pushBaseImages,
+  SLOW_START_SECONDS,
+  slowProject,
+} from '../src/testing/compose/ordinaryProjects.ts'
+import { isLost, requestVersion, startTraffic } from '../src/testing/compose/siteTraffic.ts'
+import { eventually } from '../src/testing/lab/eventually.ts'
+import { labInputFor } from '../src/testing/lab/labMachines.ts'
+import { pipeToLab } from '../src/testing/lab/substituteImages.ts'
 import { compareRuns } from './helpers/compareRuns.ts'
-import { findLab } from './helpers/findLab.ts'
-import { createLabDocker } from './helpers/labDocker.ts'
-import { measureLargeContext } from './helpers/largeContext.ts'
-import { formatTable } from './helpers/stats.ts'
+import { createDeployTools, type Deployment } from './helpers/deployTools.ts'
+import { findLab, runLab, setLink, type BenchLab } from './helpers/findLab.ts'
+import { addCompose, createLabDocker, type LabDocker } from './helpers/labDocker.ts'
+import { describeMachine } from './helpers/largeSwarm.ts'
+import { computeStats, formatTable } from './helpers/stats.ts'
 
-const execute = promisify(execFile)
-const CLI = join(import.meta.dirname, '../out/main/cli.js')
-const LAB = join(import.meta.dirname, '../e2e/lab/lab.sh')
-const DOCKERFILE = 'FROM registry.lab:5000/up-base:1\nCOPY page.txt /www/page.txt\n'
+const COMPOSE_VERSION = '5.5.1'
+const SETTLE_MS = 2000
+const COMMAND_RUNS_PER_ROUND = 3
+const LINKS = [
+  ['local', 'off'],
+  ['100 ms', 'on'],
+] as const
 
-/** The lab may lack a routing mesh, so each node's task publishes a host port. */
-const compose = (port: number): string => `services:
-  web:
-    build: ./web
-    image: registry.lab:5000/up-web:1
-    stop_grace_period: 0s
-    ports: [{ target: 80, published: ${port}, mode: host }]
-    deploy: { replicas: 3, endpoint_mode: dnsrr, update_config: { parallelism: 0 } }
-`
+/** Times are in seconds. */
+interface Sample {
+  readonly newCode: number
+  readonly exit: number
+  readonly lost: number
+  readonly downtime: number
+}
+type Comparison = readonly [swarmdeck: Sample, compose: Sample, registry: Sample]
 
-export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
+let lastVersion = 1
+
+export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
-  const lab = await findLab()
-  const labDocker = createLabDocker(lab)
-  const { home, close } = labDocker
-  const onNode1 = (script: string, ...args: string[]) =>
-    execute(LAB, ['exec', 'node1', 'sh', '-ec', script, 'sh', ...args], {
-      env: { ...process.env, LAB: lab.folder },
-    })
-  const cwd = join(home, 'benchup')
-  const swarmdeck = (...args: string[]) =>
-    execute(process.execPath, [CLI, ...args, '-H', `ssh://root@${lab.net}.11`], {
-      cwd,
-      env: { HOME: home, PATH: process.env['PATH'] },
-    })
-  const change = (port: number, deploy: (page: string) => Promise<unknown>) => async () => {
-    const page = randomUUID()
-    await deploy(page)
-    for (const node of [11, 12, 13])
-      if ((await (await fetch(`http://${lab.net}.${node}:${port}/page.txt`)).text()) !== page)
-        throw new Error(`${lab.net}.${node}:${port} does not serve the new page.`)
-  }
-  const up = change(8081, (page) => {
-    writeFileSync(join(cwd, 'web/page.txt'), page)
-    return swarmdeck('up')
-  })
-  const docker = change(8082, (page) =>
-    onNode1(
-      'cd /up; printf %s "$1" >web/page.txt; docker compose build; docker compose push; docker stack deploy --detach=false -c compose.yaml benchdocker',
-      page,
-    ),
-  )
+  // The sites hold ports 80 and 443, and the results are for one node.
+  if (process.env['SWARMDECK_LAB']) throw new Error('This benchmark needs its own lab. Unset SWARMDECK_LAB.')
+  const lab = await findLab(1)
+  const labDocker = createLabDocker(lab, { sharesConnection: true })
   try {
-    await onNode1(
-      `mkdir -p /up/web; cd /up; head -c 100M /dev/urandom >big
-      printf 'FROM registry.lab:5000/web:1.0\\nCOPY big /big\\n' >Dockerfile
-      docker build -q -t registry.lab:5000/up-base:1 .; docker push -q registry.lab:5000/up-base:1
-      printf %s "$1" >compose.yaml; printf %s "$2" >web/Dockerfile`,
-      compose(8082),
-      DOCKERFILE,
-    )
-    mkdirSync(join(cwd, 'web'), { recursive: true })
-    writeFileSync(join(cwd, 'compose.yaml'), compose(8081))
-    writeFileSync(join(cwd, 'web/Dockerfile'), DOCKERFILE)
-    writeFileSync(join(cwd, 'stack.yml'), compose(8082))
-    // The first deploys transfer the base image, so they are not timed.
-    await up()
-    await docker()
-    const changed = await compareRuns(rounds, [up, docker])
-    const unchanged = await compareRuns(rounds, [
-      () => swarmdeck('up'),
-      () => swarmdeck('plan', '-c', 'stack.yml', 'benchdocker'),
-    ])
-    const large = await measureLargeContext(lab, labDocker, rounds)
-    const text = [
-      '# swarmdeck up',
-      '',
-      `\`npm run bench -- up --rounds ${rounds}\`. Medians for one built service with a 100 MB base image and a task on each of three nodes.`,
-      'Swarmdeck connects over SSH and uses no registry. The Docker commands run on the manager itself, with a registry on the same network.',
-      'The large context has 300 MB in 35,000 files. Both commands build it on the manager, over a link with a 100 ms round trip, 50 Mbit/s down and 10 up.',
-      `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
-      '',
-      formatTable(
-        ['`swarmdeck up`', 'Baseline', 'Swarmdeck', 'Baseline’s result', 'Ratio'],
-        [
-          [
-            'After a one-line change',
-            '`compose build`, `push` and `stack deploy --detach=false`',
-            ...changed,
-          ],
-          ['Without changes', '`swarmdeck plan`', ...unchanged],
-          ...large,
-        ],
-      ),
-      '',
-    ].join('\n')
+    const text = await measureAll(lab, labDocker, rounds)
     console.log(text)
     writeFileSync(join(import.meta.dirname, 'results/up.md'), text)
   } finally {
-    await onNode1('docker stack rm benchup benchdocker benchlarge').catch(() => {})
-    close()
+    labDocker.close()
     lab.down()
+  }
+}
+
+async function measureAll(lab: BenchLab, labDocker: LabDocker, rounds: number): Promise<string> {
+  const tools = createDeployTools(`${lab.net}.11`, labDocker)
+  const toDeployments = (key: string, project: typeof projectA) =>
+    [
+      tools.withSwarmdeck(`up-${key}`, project),
+      tools.withCompose(`compose-${key}`, project),
+      tools.withRegistry(`stack-${key}`, project),
+    ] as const
+  const projects = { A: toDeployments('a', projectA), B: toDeployments('b', projectB) }
+  const [upA, composeA] = projects.A
+  const slow = tools.withSwarmdeck('up-slow', slowProject)
+
+  console.error('Deploying the projects')
+  await addCompose(labDocker.home, COMPOSE_VERSION)
+  await makeTraefikImage(null, labInputFor(lab.folder))
+  await pushBaseImages(pipeToLab(lab, 'node1'))
+  await runLab(lab, 'databases')
+  await tools.startComposeProxy()
+  // This deploy sets up the swarm's Traefik.
+  await upA.deployFirst()
+  await Promise.all(
+    [...projects.A, ...projects.B, slow].map(async (each) => {
+      if (each !== upA) await each.deployFirst()
+      await waitForVersion(each, 'v1')
+      // A setting that a change adds can speed up only the stop of the next one, so the first change is not timed.
+      await measureChange(lab, each)
+    }),
+  )
+
+  const samples = new Map<string, Sample[]>()
+  const record = async (deployment: Deployment, link: string) => {
+    const key = `${deployment.name}, ${link}`
+    const sample = await measureChange(lab, deployment)
+    console.error(`${key}: ${formatSample(sample)}`)
+    samples.set(key, [...(samples.get(key) ?? []), sample])
+  }
+  const getMedians = ({ name }: Deployment, link: string): Sample => {
+    const median = (figure: keyof Sample) =>
+      computeStats(samples.get(`${name}, ${link}`)?.map((each) => each[figure]) ?? []).median
+    return {
+      newCode: median('newCode'),
+      exit: median('exit'),
+      lost: median('lost'),
+      downtime: median('downtime'),
+    }
+  }
+  for (let round = 0; round < rounds; round += 1) await record(slow, 'local')
+  for (const [link, state] of LINKS) {
+    await setLink(lab, state)
+    for (let round = 0; round < rounds; round += 1)
+      for (const deployment of [...projects.A, ...projects.B]) await record(deployment, link)
+  }
+  // After parallel builds of one Dockerfile, Compose replaces a container once more, although nothing changed.
+  await eventually(async () => {
+    if ((await composeA.deploy()).stderr.includes('Recreate')) throw new Error('Compose keeps recreating A.')
+  })
+  const commands: string[][] = []
+  for (const line of ['ps', 'logs --tail 20', 'up']) {
+    const toRun = (each: Deployment) => (line === 'up' ? each.deploy : () => each.run(line))
+    const results = await compareRuns(COMMAND_RUNS_PER_ROUND * rounds, [toRun(upA), toRun(composeA)])
+    commands.push([`\`${line}\`${line === 'up' ? ' without changes' : ''}`, ...results])
+  }
+
+  const changes = Object.entries(projects).flatMap(([key, [ours, compose, registry]]) =>
+    LINKS.map(([link]) =>
+      toRow(`${key}, ${link}`, [
+        getMedians(ours, link),
+        getMedians(compose, link),
+        getMedians(registry, link),
+      ]),
+    ),
+  )
+  const { downtime, lost } = getMedians(slow, 'local')
+  const engine = (await tools.docker('version -f {{.Server.Version}}')).stdout.trim()
+  return `# swarmdeck up
+
+\`npm run bench -- up --rounds ${rounds}\`. Medians on one node with Engine ${engine}, behind Traefik.
+${describeMachine()}
+
+- **A** is a built Python server and a worker. They have no health check, and ignore SIGTERM.
+- **B** adds a health check every 30 s, a migration, and PostgreSQL with a check every 10 s.
+- **Compose** is \`docker compose up --build --wait\`, version ${COMPOSE_VERSION}, with the classic builder.
+- **The registry route** is \`docker compose build\`, \`push\` and \`docker stack deploy --detach=false\`. Its migration is an unordered job, and the registry is next to the node.
+
+All tools build on the node, over SSH. The Docker commands share one open connection, and Swarmdeck connects each time.
+The slow link has a 100 ms round trip, 50 Mbit/s down and 10 up.
+
+## A one-line change
+
+Each result is the seconds until only the new code answers / the seconds until exit / the requests lost at five a second.
+
+${formatTable(
+  ['Project, link', '`swarmdeck up`', 'Compose', 'Registry route'],
+  changes.map(({ results }) => results),
+)}
+
+Swarmdeck's time, divided by the other tool's:
+
+${formatTable(
+  [
+    'Project, link',
+    'New code, to Compose',
+    'Exit, to Compose',
+    'Exit, to the registry route',
+    'Exit, to the faster of both',
+  ],
+  changes.map(({ ratios }) => ratios),
+)}
+
+## A site with a volume
+
+This site stops first, handles SIGTERM, and has a health check with \`interval: 60s\` and \`start_period: 5s\`.
+It was down for ${downtime.toFixed(1)} s and lost ${lost} requests. That is its own start of ${SLOW_START_SECONDS} s plus ${(downtime - SLOW_START_SECONDS).toFixed(1)} s.
+
+## Other commands
+
+For A, over the slow link.
+
+${formatTable(['Command', 'Swarmdeck', 'Compose', 'Ratio'], commands)}
+`
+}
+
+const waitForVersion = ({ name, site }: Deployment, version: string) =>
+  eventually(async () => {
+    const response = await requestVersion(site)
+    if (response !== version) throw new Error(`${name} responds with ${response} instead of ${version}.`)
+  })
+
+async function measureChange(lab: BenchLab, deployment: Deployment): Promise<Sample> {
+  const { name, folder, site } = deployment
+  lastVersion += 1
+  const version = `v${lastVersion}`
+  writeFileSync(join(folder, 'version'), version)
+  const traffic = startTraffic(site)
+  const startedAt = performance.now()
+  let exitedAt: number
+  try {
+    await deployment.deploy()
+    exitedAt = performance.now()
+    await waitForVersion(deployment, version)
+    await pause(SETTLE_MS)
+    // The old task may outlive the command, and its exit could lose requests too.
+    await eventually(async () => {
+      const ids = await runLab(lab, 'exec', 'node1', 'docker', 'ps', '-qf', `name=${name}.web`)
+      if (ids.trim().includes('\n')) throw new Error(`${name} still has an old container.`)
+    })
+  } finally {
+    traffic.stop()
+  }
+  const visits = await traffic.take()
+  const lost = visits.filter(isLost)
+  const newCodeAt = visits[visits.findLastIndex(({ response }) => response !== version) + 1]?.sentAt
+  if (newCodeAt === undefined) throw new Error(`${name} stopped responding with ${version}.`)
+  return {
+    newCode: (newCodeAt - startedAt) / 1000,
+    exit: (exitedAt - startedAt) / 1000,
+    lost: lost.length,
+    downtime: (newCodeAt - (lost[0]?.sentAt ?? newCodeAt)) / 1000,
+  }
+}
+
+const formatSample = ({ newCode, exit, lost }: Sample): string =>
+  `${newCode.toFixed(1)} / ${exit.toFixed(1)} / ${lost}`
+
+function toRow(label: string, comparison: Comparison) {
+  const [ours, compose, registry] = comparison
+  const exits = [compose.exit, registry.exit, Math.min(compose.exit, registry.exit)]
+  const ratios = [ours.newCode / compose.newCode, ...exits.map((each) => ours.exit / each)]
+  return {
+    results: [label, ...comparison.map(formatSample)],
+    ratios: [label, ...ratios.map((each) => each.toFixed(2))],
   }
 }

@@ -2,20 +2,19 @@
 // `docker compose build`, and the CPU time without a change.
 import { execFile } from 'node:child_process'
 import { randomBytes, randomUUID } from 'node:crypto'
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { obtainCondaPackage } from '../../scripts/lab/condaForge.ts'
-import { installMissing } from '../../scripts/lab/debianPackages.ts'
-import type { BenchLab } from './findLab.ts'
-import type { LabDocker } from './labDocker.ts'
-import { computeStats, formatMs } from './stats.ts'
+import { ensureBuilt } from '../scripts/ensureBuilt.ts'
+import { findLab, runLab, setLink, type BenchLab } from './helpers/findLab.ts'
+import { addCompose, createLabDocker, type LabDocker } from './helpers/labDocker.ts'
+import { describeMachine } from './helpers/largeSwarm.ts'
+import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
 
 const execute = promisify(execFile)
-const CLI = join(import.meta.dirname, '../../out/main/cli.js')
-const LAB = join(import.meta.dirname, '../../e2e/lab/lab.sh')
-/** Later versions build only through Buildx. */
-const COMPOSE_PACKAGE = { name: 'docker-compose', version: '2.40.1', folder: 'bin' }
+const CLI = join(import.meta.dirname, '../out/main/cli.js')
+/** Later versions use BuildKit, which sends only the changed files, only through Buildx. */
+const COMPOSE_VERSION = '2.40.1'
 const [FILES, MAX_FILES, FILE_BYTES] = [35_000, 49_990, 8600]
 const COMPOSE = `services:
   web:
@@ -30,25 +29,37 @@ interface Sample {
   readonly uploadedBytes: number
 }
 
-/** Returns the rows of the results. */
-export async function measureLargeContext(
-  lab: BenchLab,
-  { home, env }: LabDocker,
-  rounds: number,
-): Promise<string[][]> {
-  const missing = await installMissing({ 'build-essential': ['gcc'] })
-  if (missing !== null) throw new Error(`The slow link needs a C compiler (${missing}).`)
-  mkdirSync(join(home, 'cli-plugins'))
-  const { name } = COMPOSE_PACKAGE
-  symlinkSync(join(await obtainCondaPackage(COMPOSE_PACKAGE), name), join(home, 'cli-plugins', name))
+export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
+  await ensureBuilt()
+  const lab = await findLab()
+  const labDocker = createLabDocker(lab)
+  try {
+    const rows = await measureRows(lab, labDocker, rounds)
+    const text = `# A large build context
+
+\`npm run bench -- largeContext --rounds ${rounds}\`. Medians for a context of 300 MB in 35,000 files.
+Both commands build it on the manager, over a link with a 100 ms round trip, 50 Mbit/s down and 10 up.
+${describeMachine()}
+
+${formatTable(['`swarmdeck up`', 'Baseline', 'Swarmdeck', 'Baseline’s result', 'Ratio'], rows)}
+`
+    console.log(text)
+    writeFileSync(join(import.meta.dirname, 'results/largeContext.md'), text)
+  } finally {
+    await runLab(lab, 'exec', 'node1', 'docker', 'stack', 'rm', 'benchlarge').catch(() => {})
+    labDocker.close()
+    lab.down()
+  }
+}
+
+async function measureRows(lab: BenchLab, { home, env }: LabDocker, rounds: number): Promise<string[][]> {
+  await addCompose(home, COMPOSE_VERSION)
   const [cwd, host] = [join(home, 'benchlarge'), `ssh://root@${lab.net}.11`]
   addFiles(cwd, 0, FILES)
   writeFileSync(join(cwd, 'compose.yaml'), COMPOSE)
   writeFileSync(join(cwd, 'Dockerfile'), 'FROM registry.lab:5000/web:1.0\nCOPY . /app\n')
   writeFileSync(join(cwd, '.dockerignore'), '.git\n**/.env\n**/*.log\n**/.DS_Store\ncoverage\n*.md\n')
 
-  const link = async (command: string) =>
-    (await execute(LAB, ['link', command], { env: { ...process.env, LAB: lab.folder } })).stdout
   const upOptions = { cwd, env: { HOME: home, PATH: process.env['PATH'] } }
   /** Both return the time at which the image was built. */
   const up = async () => {
@@ -70,7 +81,7 @@ export async function measureLargeContext(
     }).then(() => performance.now())
   const measure = async (build: () => Promise<number>): Promise<Sample> => {
     writeFileSync(join(cwd, 'page.txt'), randomUUID())
-    const readUploaded = async () => Number((await link('bytes')).split(' ')[1])
+    const readUploaded = async () => Number((await runLab(lab, 'link', 'bytes')).split(' ')[1])
     const [before, startedAt] = [await readUploaded(), performance.now()]
     const ms = (await build()) - startedAt
     return { ms, uploadedBytes: (await readUploaded()) - before }
@@ -80,13 +91,13 @@ export async function measureLargeContext(
   await up()
   await compose()
   const samples: [Sample[], Sample[]] = [[], []]
-  await link('on')
+  await setLink(lab, 'on')
   try {
     for (let round = 0; round < rounds; round += 1)
       for (const index of round % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const))
         samples[index].push(await measure(index === 0 ? up : compose))
   } finally {
-    await link('off')
+    await setLink(lab, 'off')
   }
   const compare = (key: keyof Sample, format: (value: number) => string): string[] => {
     const [ours = NaN, baseline = NaN] = samples.map(
