@@ -158,9 +158,7 @@ export async function startDeploy(
     throw new AppError(
       'engine.conflict',
       `${newest?.author} has since deployed revision ${newest?.number}.`,
-      {
-        hint: 'Check that revision before you roll back.',
-      },
+      { hint: 'Check that revision before you roll back.' },
     )
   if (turn.preparation !== undefined && plan.builds !== undefined)
     throw new AppError('engine.conflict', `The files of ${plan.stack} changed during the build.`, {

@@ -27,8 +27,8 @@ const DOCKER_START_INTERVAL_NS = 5 * SECOND_NS
 const START_PERIOD_NS = 120 * SECOND_NS
 /** How long a port check waits. A published port, such as a debugger's, may never be opened. */
 const PORT_LIMIT_S = { proxied: 300, published: 120 }
-/** The official language images' entrypoints only run the command. Others, such as s6, may need to be PID 1. */
-const PLAIN_ENTRYPOINT = /^$|(^|\/)(docker-(php-)?entrypoint(\.sh)?|__cacert_entrypoint\.sh)$/
+/** The entrypoints of the Node.js, PHP and Temurin images only run the command. Others, such as s6, may need to be PID 1. */
+const PLAIN_ENTRYPOINT = /^(|docker-entrypoint\.sh|docker-php-entrypoint|\/__cacert_entrypoint\.sh)$/
 const INIT_PROGRAM = /(^|[/\s])(\w*[_-]?init|systemd|s6-[\w-]+|tini|runsvdir)(\s|$)/
 
 export const containerOf = (spec: ServiceSpec | undefined): ContainerSpec =>

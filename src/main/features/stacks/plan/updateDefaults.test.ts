@@ -310,6 +310,7 @@ describe('the init process', () => {
     ['a plain worker', 'build: .', { command: ['python', 'init_db.py'] }, true],
     ['Node.js’s entrypoint', 'build: .', { entrypoint: ['docker-entrypoint.sh'] }, true],
     ['a site', `build: ., ${PORT}`, SHELL, false],
+    ['the project’s script with that name', 'build: .', { entrypoint: ['/app/docker-entrypoint.sh'] }, false],
     ['s6', 'build: .', { entrypoint: ['/init'] }, false],
     ['systemd as the image’s command', 'build: .', { command: ['/sbin/init'] }, false],
     ['systemd as the service’s command', 'build: ., command: /lib/systemd/systemd', {}, false],
