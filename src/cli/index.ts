@@ -18,7 +18,8 @@ else if (command.kind === 'stack') {
   const { verb, args } = command
   await runOnSupportedNode([verb, ...args], async () => {
     hideExperimentalWarnings()
-    await cacheCompiledCode()
+    // The commands for stack files usually run in pipelines, and leave the home folder untouched.
+    if (['up', 'exec', 'ps', 'logs'].includes(verb)) await cacheCompiledCode()
     // These commands make no HTTPS request, so they skip loading the certificates, which would slow their start.
     if (!['exec', 'ps', 'logs'].includes(verb))
       (await import('../main/core/platform/systemCertificates.ts')).trustSystemCertificates()

@@ -114,7 +114,8 @@ describe.skipIf(!hasLab)('the installed commands', { timeout: 240_000 }, () => {
     const changed = await run(plan, { env })
     expect(changed).toMatchObject({ code: 2, out: expect.stringContaining('+ secret shop_token_v2') })
     expect(changed.out + changed.err).not.toMatch(/correct-horse|second-token/)
-    expect(await run(deploy, { env })).toMatchObject({ code: 0 })
+    const updated = await run(deploy, { env })
+    expect(updated.code, updated.out + updated.err).toBe(0)
     expect(dockerOn(1, 'service', 'inspect', '-f', '{{json .Spec}}', 'shop_web')).toMatch(
       /shop_token_v2.*shop_site_v2/,
     )
