@@ -134,7 +134,7 @@ async function measureAll(lab: BenchLab, labDocker: LabDocker, rounds: number): 
   const engine = (await tools.docker('version -f {{.Server.Version}}')).stdout.trim()
   return `# swarmdeck up
 
-\`npm run bench -- up --rounds ${rounds}\`. Medians on one node with Engine ${engine}, behind Traefik.
+\`npm run bench -- up --rounds ${rounds}\`. Medians on one node with Engine ${engine}, behind Traefik. The median of two rounds is the lower value.
 ${describeMachine()}
 
 - **A** is a built Python server and a worker. They have no health check, and ignore SIGTERM.
