@@ -1,6 +1,7 @@
 // Every error has a code for program logic, a message for the user and a hint with the next step.
-// This file depends only on zod, so the backend, the renderer and the REST API can all share it.
+// The backend, the renderer and the REST API all share this file.
 import { z } from 'zod'
+import { withFixes, type Fix } from './fix.ts'
 
 // Set the default validation messages for both the backend and the renderer.
 z.config({ customError: defaultIssueMessage })
@@ -179,6 +180,7 @@ export const appErrorData = z.object({
   message: z.string(),
   /** What to do next. */
   hint: z.string(),
+  ...withFixes,
   retryable: z.boolean(),
   /** For `input.invalid`: the path of the field, as in `endpoint.port`. */
   field: z.string().optional(),
@@ -193,12 +195,15 @@ export interface AppErrorExtras {
   readonly cause?: unknown
   /** Overrides the code's default hint. */
   readonly hint?: string
+  /** Defaults to the fixes of `cause`, if the error repeats its hint. */
+  readonly fixes?: readonly Fix[] | undefined
 }
 
 /** The only error class that crosses module boundaries. The RPC server reports any other error as `internal`. */
 export class AppError extends Error {
   readonly code: ErrorCode
   readonly hint: string
+  readonly fixes: readonly Fix[]
   readonly retryable: boolean
   readonly field: string | undefined
   readonly details: Readonly<Record<string, unknown>> | undefined
@@ -208,6 +213,8 @@ export class AppError extends Error {
     this.name = 'AppError'
     this.code = code
     this.hint = extras.hint ?? hints[code]
+    const { cause } = extras
+    this.fixes = extras.fixes ?? (cause instanceof AppError && cause.hint === this.hint ? cause.fixes : [])
     this.retryable = retryableCodes.has(code)
     this.field = extras.field
     this.details = extras.details
@@ -218,6 +225,7 @@ export class AppError extends Error {
       code: this.code,
       message: this.message,
       hint: this.hint,
+      ...(this.fixes.length > 0 && { fixes: [...this.fixes] }),
       retryable: this.retryable,
       ...(this.field === undefined ? {} : { field: this.field }),
       ...(this.details === undefined ? {} : { details: { ...this.details } }),
@@ -227,6 +235,7 @@ export class AppError extends Error {
   static fromData(data: AppErrorData): AppError {
     return new AppError(data.code, data.message, {
       hint: data.hint,
+      fixes: data.fixes,
       ...(data.field === undefined ? {} : { field: data.field }),
       ...(data.details === undefined ? {} : { details: data.details }),
     })

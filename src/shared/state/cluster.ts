@@ -1,5 +1,6 @@
 // Cluster-wide identity, live changes, health and statistics.
 import { z } from 'zod'
+import { withFixes } from '../fix.ts'
 import { appErrorData } from '../errors.ts'
 import { action } from '../actions/index.ts'
 import { siteCause } from '../model/apps/app.ts'
@@ -57,6 +58,7 @@ export const healthReason = z.object({
   evidence: z.string().nullable(),
   /** How to fix the problem, in one or two sentences. */
   remedy: z.string().nullable(),
+  ...withFixes,
   /** A suggested action and its button label. */
   action: z.object({ label: z.string(), action }).nullable(),
   /** Another way to resolve the problem. */

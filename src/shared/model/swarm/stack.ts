@@ -1,5 +1,6 @@
 // Stack files, deploy plans and revisions.
 import { z } from 'zod'
+import { withFixes } from '../../fix.ts'
 import { serviceEdit } from './serviceEdit.ts'
 import { risks } from '../data/dataRisk.ts'
 import { templateAnswers } from '../apps/template.ts'
@@ -379,6 +380,7 @@ export const planFinding = z.object({
   code: z.string(),
   message: z.string(),
   hint: z.string(),
+  ...withFixes,
   /** The name of the affected plan item. */
   item: z.string().nullable(),
   /** Distinguishes a volume, secret or config from a service with the same name. */
