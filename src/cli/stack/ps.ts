@@ -4,6 +4,7 @@ import { AppError } from '../../shared/errors.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import { publishedPortUrl } from '../../shared/network/publishedPortUrl.ts'
 import { findRoutes } from '../../shared/network/siteCheckUrls.ts'
+import { listRunningImages } from '../../shared/swarm/runningImages.ts'
 import { findServices, toShortName } from './findServices.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
@@ -39,7 +40,7 @@ export async function listServices(session: Session, report: Report): Promise<nu
       running,
       desired,
       nextRunAt,
-      runningImages: [...new Set(tasks.map((task) => task.image))],
+      runningImages: listRunningImages(service, tasks),
       nodes: allNodes.flatMap((node) => (runsOn.has(node.id) ? node.hostname : [])),
       addresses: [...new Set([...findRoutes(service).map(({ url }) => url), ...published])],
     }

@@ -2,6 +2,7 @@ import { describeBuiltImage, formatCode } from '../../shared/compose/builtImages
 import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
+import { isUpdateSettled, listRunningImages } from '../../shared/swarm/runningImages.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
@@ -31,13 +32,20 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const overall = stack === '' ? cluster.overall : (worst?.severity ?? 'healthy')
   report.health = { overall, reasons, ongoing }
   const rows = await Promise.all(
-    services.map(async ({ id, name, image, health, running, desired, update, nextRunAt }) => {
-      let runningImages = running > 0 ? [image] : []
-      if (update.state !== 'none' && !update.state.endsWith('completed')) {
-        const tasks = await client.services.tasks({ connectionId, service: id }, call)
-        runningImages = [...new Set(tasks.flatMap((task) => (task.phase === 'running' ? task.image : [])))]
+    services.map(async (service) => {
+      const { id, name, image, health, running, desired, update, nextRunAt } = service
+      const tasks = isUpdateSettled(update)
+        ? []
+        : await client.services.tasks({ connectionId, service: id }, call)
+      return {
+        name,
+        image,
+        health,
+        running,
+        desired,
+        runningImages: listRunningImages(service, tasks),
+        nextRunAt,
       }
-      return { name, image, health, running, desired, runningImages, nextRunAt }
     }),
   )
   if (stack !== '') report.services = rows
@@ -51,6 +59,7 @@ export async function showStatus(session: Session, report: Report): Promise<numb
       text: `${stack === '' ? 'Swarm' : `Stack ${stack}`} on ${session.address}: ${isUpdating ? 'updating' : overall}`,
       color: isUpdating ? 'yellow' : colors[overall],
     },
+    ...(revisions.length > 0 && live.length === 0 ? ['No revision is live'] : []),
     ...live.map(
       (each) =>
         `Revision ${each.number} is ${each.live === 'all' ? '' : 'partly '}live${each.commit ? `: ${formatCode(each)}` : ''}`,

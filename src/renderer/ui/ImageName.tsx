@@ -1,12 +1,11 @@
 // Shows an image reference with a dimmed registry and a seven-character digest. The tooltip has the full reference.
 import { createContext, useContext } from 'react'
-import { describeBuiltImage } from '../../shared/compose/builtImages.ts'
-import type { StackRevision } from '../../shared/model/swarm/stack.ts'
+import { describeBuiltImage, type Release } from '../../shared/compose/builtImages.ts'
 import { imageParts } from './format.ts'
 import classes from './ImageName.module.css'
 
-/** On a stack's page, its revisions name the commit of each built image. */
-export const RevisionsContext = createContext<readonly StackRevision[] | undefined>(undefined)
+/** On the page of a stack or service, its releases name the commit of each built image. */
+export const RevisionsContext = createContext<readonly Release[] | undefined>(undefined)
 
 export interface ImageNameProps {
   readonly image: string

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { isBuiltImage } from '../apps/localImages.ts'
 import { createCommand } from '../services/createCommand.ts'
 import { serviceChange, type MountSetting, type ServiceChange } from '../services/serviceChange.ts'
 import { imageReference, replicaCount, serviceDraft } from '../services/serviceSpec.ts'
@@ -126,7 +127,8 @@ export const changeImage = describeAction(
 )
 
 /** Keeps only the last path segment and the tag. They are enough to tell two versions apart. */
-const shortImage = (image: string): string => image.replace(/@.*$/, '').replace(/^.*\//, '')
+const shortImage = (image: string): string =>
+  isBuiltImage(image) ? 'another build' : image.replace(/@.*$/, '').replace(/^.*\//, '')
 
 /**
  * Returns the existing mounts that the user edited. The displayed Docker command needs a warning for these:

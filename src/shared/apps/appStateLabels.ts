@@ -16,9 +16,10 @@ import type { SwarmNode } from '../model/swarm/node.ts'
 import type { Service } from '../model/swarm/service.ts'
 import type { Task } from '../model/swarm/task.ts'
 import { publishedPortUrl } from '../network/publishedPortUrl.ts'
+import { listRunningImages } from '../swarm/runningImages.ts'
 import { isDatabasePort } from '../databases/databasePorts.ts'
 
-const appLabelKey = 'swarmdeck.app'
+export const APP_LABEL = 'swarmdeck.app'
 const appRecordSchema = z.object({
   source: appSource,
   type: appType,
@@ -71,13 +72,13 @@ const appRecordSchema = z.object({
 })
 export type AppRecord = z.infer<typeof appRecordSchema>
 
-export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[appLabelKey] !== undefined
+export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[APP_LABEL] !== undefined
 
 export const readAppRecord = (labels: Readonly<Record<string, string>>): AppRecord | null =>
-  parseJsonLabel(appRecordSchema, labels[appLabelKey])
+  parseJsonLabel(appRecordSchema, labels[APP_LABEL])
 
 export const toAppRecordLabel = (app: z.input<typeof appRecordSchema>): Record<string, string> => ({
-  [appLabelKey]: JSON.stringify(app),
+  [APP_LABEL]: JSON.stringify(app),
 })
 
 /** The number of versions available for rollback. Older images may be pruned. */
@@ -169,7 +170,7 @@ export function pendingCommits(
   return deployed === -1 ? recent : recent.slice(0, Math.max(deployed, 1))
 }
 
-/** @param getTasks needed for the URL of an app whose port is in host mode */
+/** @param getTasks needed for the running images during an update, and for the URL of a port in host mode */
 export function appsOf(
   serviceList: Iterable<Service>,
   nodes: Iterable<SwarmNode>,
@@ -211,9 +212,11 @@ export function appsOf(
       const route = readAppAddress(name, labels)
       const isSecure = labels[`traefik.http.routers.${name}.tls`] === 'true'
       const port = ports.find(({ target }) => !isDatabasePort({ image: '', labels }, target))
-      const tasks = port?.mode === 'host' ? getTasks?.(id) : undefined
+      const tasks = getTasks?.(id)
       const runsOn =
-        tasks && new Set(tasks.flatMap(({ phase, nodeId }) => (phase === 'running' && nodeId) || []))
+        tasks && port?.mode === 'host'
+          ? new Set(tasks.flatMap(({ phase, nodeId }) => (phase === 'running' && nodeId) || []))
+          : undefined
       const url =
         route !== null
           ? `${isSecure ? 'https' : 'http'}://${route.domains[0]}${route.path}`
@@ -222,7 +225,8 @@ export function appsOf(
             : (publishedPortUrl(port, allNodes, runsOn)?.url ?? null)
       const preview = readPreviewMark(labels)
       const live = { serviceId: id, current: image, url, running, desired, next: canaryOf(service) }
-      return [{ ...appRecord, ...live, name, ...(preview && { preview }) }]
+      const runningImages = listRunningImages(service, tasks)
+      return [{ ...appRecord, ...live, runningImages, name, ...(preview && { preview }) }]
     })
     .sort((a, b) => a.name.localeCompare(b.name))
 }

@@ -1,5 +1,7 @@
 // Describes a stack's code and built images by their commit, without the internal names, constraints and labels.
-import { isBuildConstraint, isBuiltImage } from '../apps/localImages.ts'
+import { APP_LABEL, readAppRecord } from '../apps/appStateLabels.ts'
+import { isBuiltImage } from '../apps/localImages.ts'
+import { isImageConstraint } from '../swarm/imageConstraint.ts'
 import { FILES_LABEL_PREFIX } from './folderVolumes.ts'
 import { DOMAINS_LABEL } from './projectDomains.ts'
 import type { PlanField, PlanItem, StackPlan, StackRevision, StackSource } from '../model/swarm/stack.ts'
@@ -23,10 +25,40 @@ export const isOtherRepository = ({ code }: StackSource, last: StackSource | und
 export const describeBuild = (code: Code = {}): string =>
   `built from ${formatCode({ ...code, subject: '' }) || 'source'}`
 
-/** Returns undefined unless Swarmdeck built the image. Several commits can have the same image. */
-export function describeBuiltImage(image: string, revisions: readonly StackRevision[]): string | undefined {
-  const users = revisions.filter(({ builds }) => builds?.includes(image))
-  return isBuiltImage(image) ? describeBuild(users.find(({ live }) => live) ?? users[0]) : undefined
+/** A stack's revision or an app's version. */
+export type Release = Code & Pick<StackRevision, 'builds' | 'live'>
+
+export const listAppReleases = (labels: Readonly<Record<string, string>>): Release[] =>
+  readAppRecord(labels)?.versions.map(({ commit, image }) => ({ commit, builds: [image] })) ?? []
+
+/**
+ * Returns undefined unless Swarmdeck built the image. Several commits can have the same image.
+ * @param image its digest may be cut off with an ellipsis
+ */
+export function describeBuiltImage(image: string, releases: readonly Release[]): string | undefined {
+  const start = image.replace(/…$/, '')
+  const users = releases.filter(({ builds }) =>
+    builds?.some((each) => (start === image ? each === image : each.startsWith(start))),
+  )
+  return users.length > 0 || isBuiltImage(start)
+    ? describeBuild(users.find(({ live }) => live) ?? users[0])
+    : undefined
+}
+
+/** Describes a service's changed image by its commit, and omits the fields that only follow the image. */
+export function withCommits(fields: readonly PlanField[], releases: readonly Release[]): PlanField[] {
+  const hasImage = fields.some(({ name }) => name === 'image')
+  return fields.map(describeFilesLabel).flatMap((field) => {
+    if (hasImage && field.name === `deploy.labels.${APP_LABEL}`) return []
+    if (field.name !== 'image') return hideBuildField(field, 'a build', 'another build')
+    const describe = (image: string | null) => image && (describeBuiltImage(image, releases) ?? image)
+    const [now, after] = [describe(field.now), describe(field.after)]
+    return {
+      ...field,
+      now,
+      after: after === now && field.now !== field.after ? `${after} (another build)` : after,
+    }
+  })
 }
 
 type Changes = Pick<StackPlan, 'stack' | 'items' | 'builds'> & { readonly code?: Code | undefined }
@@ -78,7 +110,7 @@ const hideBuild = (value: string | null, text: string): string | null =>
   value &&
   (value
     .split(', ')
-    .filter((each) => !isBuildConstraint(each))
+    .filter((each) => !isImageConstraint(each))
     .join(', ')
     .replaceAll(BUILT_IMAGE_PATTERN, text) ||
     null)

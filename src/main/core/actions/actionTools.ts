@@ -1,4 +1,5 @@
 import type { AppError } from '../../../shared/errors.ts'
+import type { Release } from '../../../shared/compose/builtImages.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { Advice } from '../../../shared/state/operation.ts'
@@ -73,6 +74,8 @@ export interface ActionTools {
   readonly imageUses: ImageUses
   /** The images that rollbacks of stacks need, including removed stacks. */
   keptImages(signal: AbortSignal): Promise<KeptImage[]>
+  /** A stack's revisions, newest first, which name the commits of its built images. */
+  readonly listReleases?: (stack: string, signal: AbortSignal) => Promise<Release[]>
   /** By service name, the paths at which a deployed project has a writable mount, but its service has none. */
   readonly leftOutMounts?: (
     stack: string,

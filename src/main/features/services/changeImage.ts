@@ -1,4 +1,5 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
+import { describeBuiltImage } from '../../../shared/compose/builtImages.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { isJob } from '../../../shared/model/swarm/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -101,14 +102,20 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
     throw staleValueError(`The image of ${name}`, action.from, current)
   const requestedImage = toFamiliarImage(action.image)
   const isSameTag = requestedImage === toFamiliarImage(withoutDigest(current))
+  const [oldBuild, newBuild] = [current, action.image].map((each) =>
+    describeBuiltImage(each, context.releases ?? []),
+  )
+  const target = newBuild
+    ? `the image ${newBuild}`
+    : `${isSameTag ? 'the newest build of ' : ''}${withoutDigest(requestedImage)}`
   return {
-    title: `Update ${name} to ${isSameTag ? 'the newest build of ' : ''}${withoutDigest(requestedImage)}?`,
+    title: `Update ${name} to ${target}?`,
     intro: '',
     consequences: [
       ...describeRestart(action, context, isSameTag),
       consequence(
         'idle',
-        `The service currently runs ${withoutDigest(current)}.`,
+        `The service currently runs ${oldBuild ? `the image ${oldBuild}` : withoutDigest(current)}.`,
         'If a registry has the tag, it will be resolved to a digest, so every node will run the same image.',
       ),
       ...describeCredentials(action, context),

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
+import { withCommits } from '../../../shared/compose/builtImages.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { isJob } from '../../../shared/model/swarm/service.ts'
@@ -142,13 +143,14 @@ export function rollbackPreview(
   const [currentFields, previousFields] = [current, previous].map((spec) =>
     serviceFields(canonicalizeSpec(withoutUpdatePin(spec), networks)),
   )
-  const changed =
+  const fields =
     currentFields === undefined || previousFields === undefined
       ? []
       : // Hide platform changes, because they only reflect the image change.
         diffFields(currentFields, previousFields, undefined).fields.filter(
           (field) => !field.name.startsWith('platforms.'),
         )
+  const changed = withCommits(fields, context.releases ?? [])
   const scalesToZero = replicasOf(previous) === 0 && replicasOf(current) !== 0
   return {
     title: `Roll ${name} back?`,

@@ -1,4 +1,6 @@
 // Loads the data that the previews of service actions need: the service, its tasks and the cluster state.
+import { listAppReleases, type Release } from '../../../shared/compose/builtImages.ts'
+import { isBuiltImage } from '../../../shared/apps/localImages.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
@@ -21,6 +23,8 @@ export interface ServiceContext {
   readonly services: ReadonlyMap<string, Service>
   /** The tasks of all services, for calculating each node's free capacity. */
   readonly clusterTasks: readonly Task[]
+  /** The releases that name the commits of the service's built images. */
+  readonly releases?: readonly Release[] | undefined
 }
 
 export const liveTasks = (tasks: readonly Task[]): Task[] => tasks.filter(isLive)
@@ -65,6 +69,11 @@ export async function previewServiceAction(
   preview: (context: ServiceContext) => PreviewBody | Promise<PreviewBody>,
 ): Promise<PreviewBody> {
   const context = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
-  const body = await preview(context)
+  const { stack, image, labels } = context.service
+  const releases =
+    stack !== null && isBuiltImage(image)
+      ? await tools.listReleases?.(stack, signal)
+      : listAppReleases(labels)
+  const body = await preview({ ...context, releases })
   return { ...body, commands: body.commands ?? commandLine({ ...action, service: context.service.name }) }
 }

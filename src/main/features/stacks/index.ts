@@ -14,6 +14,7 @@ import { inspectNodes } from './plan/inspectNodes.ts'
 import { stackFileTools } from './fileSync/syncStackFile.ts'
 import { stackPlanHandlers } from './plan/planHandlers.ts'
 import { hasStackServices } from './autoDeploy/planLatestCommit.ts'
+import { describeRevisions } from './revisions/describeRevisions.ts'
 import { findRevisionOwners, listStackRepositories, revisionTable } from './revisions/revisionTable.ts'
 import { Catalogs } from './templates/catalogs.ts'
 import { templatesHandlers } from './templates/handlers.ts'
@@ -200,8 +201,13 @@ export function createStacksFeature(
       id,
     }: ActionTools['connection']): Pick<
       ActionTools,
-      'stackFile' | 'findVolumes' | 'keptImages' | 'leftOutMounts'
+      'stackFile' | 'findVolumes' | 'keptImages' | 'leftOutMounts' | 'listReleases'
     > => ({
+      listReleases: async (stack, signal) => {
+        await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })
+        const state = await clusters.get(id).feed.synced(signal)
+        return describeRevisions(stacks.revisions.list(state.info?.swarmId ?? '', stack), state)
+      },
       leftOutMounts: async (stack, signal) => {
         await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })
         return listLeftOutMounts(stacks.revisions.list(clusters.snapshot(id)?.info?.swarmId ?? '', stack))

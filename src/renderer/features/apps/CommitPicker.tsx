@@ -8,7 +8,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './CommitPicker.module.css'
-import { findBuiltVersion, currentVersion } from './appDisplay.ts'
+import { findBuiltVersion, isLiveCommit } from './appDisplay.ts'
 
 export interface CommitSuggestions {
   readonly commits: readonly RepositoryCommit[]
@@ -166,7 +166,7 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
       </span>
       {version === undefined ? (
         <span />
-      ) : version === currentVersion(app) ? (
+      ) : isLiveCommit(app, version.commit) ? (
         <StatusLabel status="ok">Live</StatusLabel>
       ) : version.image === app.next?.version.image ? (
         <StatusLabel status="busy">New</StatusLabel>

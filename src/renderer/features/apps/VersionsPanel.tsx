@@ -17,7 +17,7 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useSites } from '../siteChecks/useSites.ts'
 import classes from './Apps.module.css'
-import { currentVersion } from './appDisplay.ts'
+import { currentVersion, listLiveVersions } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
 /**
@@ -45,7 +45,9 @@ export function VersionsPanel({ app, service, state, isRouted }: VersionsPanelPr
     ? { status: 'bad', word: 'Site down' }
     : { status: 'ok', word: 'Live' }
   const stateOf = (version: AppVersion): LabeledStatus => {
-    if (version === current) return state.status === 'ok' ? liveState : state
+    const isLive = listLiveVersions(app).includes(version)
+    if (version === current && !(isLive && ['ok', 'busy'].includes(state.status))) return state
+    if (isLive) return liveState
     if (version.image !== app.next?.version.image) return { status: 'idle', word: 'Earlier' }
     return { status: 'busy', word: `New, ${app.next.percent}%` }
   }

@@ -16,7 +16,7 @@ import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/metricColumns.tsx'
 import { ServiceReplicas } from '../services/ServiceReplicas.tsx'
 import classes from './AppsPage.module.css'
-import { currentVersion, formatSource, type CommitStatus } from './appDisplay.ts'
+import { formatSource, listLiveVersions, type CommitStatus } from './appDisplay.ts'
 import { CertificateLine } from './AddressListPanel.tsx'
 import { SiteLink } from '../siteChecks/SiteLink.tsx'
 
@@ -77,15 +77,20 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
       id: 'version',
       label: 'Live version',
       width: 170,
-      characters: ({ app }) => currentVersion(app)?.subject.length ?? 0,
+      characters: ({ app }) => listLiveVersions(app)[0]?.subject.length ?? 0,
       priority: 3,
-      text: ({ app }) => `${currentVersion(app)?.commit ?? ''} ${currentVersion(app)?.subject ?? ''}`,
+      text: ({ app }) =>
+        listLiveVersions(app)
+          .map(({ commit, subject }) => `${commit} ${subject}`)
+          .join(' '),
       cell: ({ app }) => {
-        const version = currentVersion(app)
-        if (version === undefined) return <Dash label="an image that was set manually" />
+        const live = listLiveVersions(app)
+        const [version] = live
+        if (version === undefined)
+          return app.runningImages?.length ? <Dash label="an image that was set manually" /> : 'None'
         return (
           <>
-            <div className={classes.mono}>{version.commit.slice(0, 7)}</div>
+            <div className={classes.mono}>{live.map(({ commit }) => commit.slice(0, 7)).join(', ')}</div>
             {app.next === null ? (
               <div className={classes.second} title={version.subject}>
                 {version.subject}
@@ -158,9 +163,9 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
       width: 78,
       align: 'right',
       priority: 2,
-      sortBy: ({ app }) => -Date.parse(currentVersion(app)?.at ?? ''),
+      sortBy: ({ app }) => -Date.parse(listLiveVersions(app)[0]?.at ?? ''),
       cell: ({ app }) => {
-        const version = currentVersion(app)
+        const [version] = listLiveVersions(app)
         if (version === undefined) return <Dash label="unknown" />
         return (
           <>

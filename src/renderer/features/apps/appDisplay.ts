@@ -25,9 +25,18 @@ export const formatSource = ({ url, ref, path }: AppSource): string =>
     .filter((part) => part !== '')
     .join(' · ')
 
-/** Returns undefined if the service's image was changed manually. */
+/** The version in the service's spec, which may not run. Undefined if the image was changed manually. */
 export const currentVersion = ({ versions, current }: App): AppVersion | undefined =>
   versions.find(({ image }) => image === current)
+
+/** The versions that have a running task. The outgoing version of an update comes first. */
+export const listLiveVersions = ({ versions, current, runningImages = [] }: App): AppVersion[] =>
+  versions
+    .filter(({ image }) => runningImages.includes(image))
+    .toSorted((a, b) => Number(a.image === current) - Number(b.image === current))
+
+export const isLiveCommit = (app: App, commit: string): boolean =>
+  listLiveVersions(app).some((version) => version.commit === commit)
 
 /** Finds the version built from the commit. Returns undefined if no image is stored for the commit. */
 export const findBuiltVersion = ({ versions }: App, commit: string): AppVersion | undefined =>
@@ -74,13 +83,12 @@ export function getCommitStatus(
       ? { status: 'warn', text, commit: null, detail: commits.problem }
       : { status: 'warn', text: pendingText, commit: newCommit, detail: commits.problem }
   }
+  const current = currentVersion(app)
+  if (newCommit === null && current && app.runningImages?.some((image) => image !== current.image))
+    return { status: 'busy', text: `Switching to ${current.commit.slice(0, 7)}`, commit: null, detail: '' }
   const skippedCommit = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
   // The latest commit has already been built, but the user has switched the app to another version.
-  if (
-    newCommit === null &&
-    skippedCommit !== null &&
-    findBuiltVersion(app, skippedCommit) !== currentVersion(app)
-  )
+  if (newCommit === null && skippedCommit !== null && findBuiltVersion(app, skippedCommit) !== current)
     return {
       status: 'idle',
       text: `Skipping ${skippedCommit.slice(0, 7)}`,
@@ -123,7 +131,10 @@ export const buildStateLabels: Readonly<Record<AppBuild['state'], LabeledStatus>
 /** @param app undefined if the app was removed */
 export function buildStatus({ state, commit }: AppBuild, app: App | undefined): LabeledStatus {
   if (state !== 'deployed') return buildStateLabels[state]
-  if (app !== undefined && currentVersion(app)?.commit === commit) return { status: 'ok', word: 'Live' }
-  if (app?.next?.version.commit === commit) return { status: 'busy', word: 'Switching' }
-  return { status: 'done', word: app === undefined ? 'Removed' : 'Replaced' }
+  if (app === undefined) return { status: 'done', word: 'Removed' }
+  if (isLiveCommit(app, commit)) return { status: 'ok', word: 'Live' }
+  if (app.next?.version.commit === commit) return { status: 'busy', word: 'Switching' }
+  return currentVersion(app)?.commit === commit
+    ? { status: 'idle', word: 'Not running' }
+    : { status: 'done', word: 'Replaced' }
 }

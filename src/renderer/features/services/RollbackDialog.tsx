@@ -3,6 +3,8 @@
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { describeBuiltImage } from '../../../shared/compose/builtImages.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
@@ -11,6 +13,7 @@ import { imageParts } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { findEarlierImages } from './earlierImages.ts'
+import { useReleases } from './useReleases.ts'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type RollbackAction = Extract<ActionInput, { readonly kind: 'service.rollback' }>
@@ -40,6 +43,7 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
       client.cluster.events({ connectionId, name: service?.name, limit: 300 }, { signal }),
     enabled: service !== undefined,
   }).data
+  const releases = useReleases(connectionId, service)
   const olderImages =
     service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
   // Store the action when the user chooses an image. If it were rebuilt on each render, `from` would always
@@ -71,7 +75,10 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
               <Radio
                 key={each.image}
                 value={each.image}
-                label={formatShortImageName(each.image)}
+                label={
+                  capitalize(describeBuiltImage(each.image, releases) ?? '') ||
+                  formatShortImageName(each.image)
+                }
                 description={
                   <>
                     Changes only the image. This image was last used{' '}

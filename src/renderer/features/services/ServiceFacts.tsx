@@ -3,12 +3,13 @@ import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
 import { formatPlural } from '../../ui/format.ts'
-import { ImageName } from '../../ui/ImageName.tsx'
+import { ImageName, RevisionsContext } from '../../ui/ImageName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { PortLinks } from './PortLinks.tsx'
 import { RestartCount } from './RestartCount.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { describeMode } from './serviceHelpers.ts'
+import { useReleases } from './useReleases.ts'
 import { siteFacts } from '../siteChecks/SiteList.tsx'
 import { useSites } from '../siteChecks/useSites.ts'
 
@@ -21,6 +22,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
   const { stack, ports, constraints } = service
   const isRolledBack = service.update.state === 'rollback_completed'
   const sites = useSites([service])
+  const releases = useReleases(connectionId, service)
   return (
     <SummaryBar
       facts={[
@@ -33,7 +35,14 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
                 value: <RestartCount count={service.restarts} isAtLeast={service.restartsAtLeast} />,
               },
             ]),
-        { label: 'Image', value: <ImageName image={service.image} /> },
+        {
+          label: 'Image',
+          value: (
+            <RevisionsContext value={releases}>
+              <ImageName image={service.image} />
+            </RevisionsContext>
+          ),
+        },
         ...(stack === null
           ? []
           : [{ label: 'Stack', value: <Link to={address.stack(connectionId, stack)}>{stack}</Link> }]),

@@ -155,9 +155,11 @@ export const app = z.object({
   unbuilt: z.array(z.string()).optional(),
   /** Set only if this app is a preview. */
   preview: previewMark.optional(),
-  /** The built versions, newest first. `current` is the image that the service is running. */
+  /** The built versions, newest first. `current` is the image in the service's spec. */
   versions: z.array(appVersion),
   current: z.string(),
+  /** The images of the running tasks. They differ from `current` during an update, and after a failed one. */
+  runningImages: z.array(z.string()).optional(),
   /** Null if the app is not exposed. */
   url: z.string().nullable(),
   running: z.number().int(),

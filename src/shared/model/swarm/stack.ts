@@ -471,6 +471,8 @@ export const stackPlan = z.object({
   commands: z.array(z.string()),
   /** The number of the live revision. If nothing runs, the number of the last revision that was applied. */
   revision: z.number().int().nullable(),
+  /** Whether all of that revision's services run it, or only some. Absent if none does. */
+  live: z.enum(['all', 'partly']).optional(),
   asOf: z.iso.datetime(),
 })
 export type StackPlan = z.infer<typeof stackPlan>

@@ -57,7 +57,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
   const lastServices = removed.filter(
     (each) => readProjectRecord(source) && services.every((other) => canRunBeside(each, other, deps.state)),
   )
-  const live = [...findLiveMarks(deps.history, deps.state, deps.live).keys()].at(-1)
+  const [live, mark] = [...findLiveMarks(deps.history, deps.state, deps.live)].at(-1) ?? []
   return {
     plan: {
       id: randomUUID(),
@@ -90,6 +90,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
       resolveImage: options.resolveImage,
       commands: listCommands({ ...options, resolveImage }),
       revision: (live ?? observed.liveRevisions.newest)?.revision.number ?? null,
+      ...(mark && { live: mark }),
       asOf: new Date().toISOString(),
     },
     swarmId: deps.state.info?.swarmId ?? '',

@@ -4,6 +4,7 @@ import type { Handlers } from '../../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { mayCreateHostFolders } from '../../../core/actions/newHostFolder.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
 import { renderForDiff } from '../../../core/compose/export/renderForDiff.ts'
 import { checkInWorker, createStackLoader, loadInWorker } from '../../../core/compose/loadInWorker.ts'
@@ -75,6 +76,11 @@ export type StackPlanHandlers = Pick<
 
 /** Notices a deployer that has died, and changes by other tools. After a successful deploy, a poll sends no request. */
 const WATCH_POLL_MS = 10_000
+
+const listRunningTasks = ({ services, tasks }: ClusterState, stack: string): string[] =>
+  [...tasks.values()].flatMap(({ id, serviceId, phase }) =>
+    phase === 'running' && services.get(serviceId)?.stack === stack ? id : [],
+  )
 
 export function stackPlanHandlers({
   clusters,
@@ -225,6 +231,7 @@ export function stackPlanHandlers({
           (revision) => getRevisionSource(revision, stacks),
           live,
           stack,
+          describeRevisions(history, clusters.get(connectionId).feed.state, live),
         ),
       }
     },
@@ -308,6 +315,13 @@ export function stackPlanHandlers({
       const stopListening = sharedHistory.onChange((id, name) => {
         if (id === connectionId && (name ?? stack) === stack) changed.wake()
       })
+      const { feed } = clusters.get(connectionId)
+      let running = listRunningTasks(feed.state, stack)
+      const stopFollowing = feed.onChange(() => {
+        const previous = running
+        running = listRunningTasks(feed.state, stack)
+        if (!isDeepStrictEqual(running, previous)) changed.wake()
+      })
       let sent: StackRevision[] | undefined
       try {
         while (!signal.aborted) {
@@ -319,6 +333,7 @@ export function stackPlanHandlers({
         }
       } finally {
         stopListening()
+        stopFollowing()
       }
     },
     revision: async ({ stack, revision: id }, { caller }) => {

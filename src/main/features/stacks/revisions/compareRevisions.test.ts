@@ -106,10 +106,10 @@ describe('comparing the running stack with its files', () => {
       configs: [],
     }
     const effective = findLiveRevisions([revision], live, 'shop')
-    expect(findStackDrift(effective, () => source(text), live, 'shop')).toEqual([
+    expect(findStackDrift(effective, () => source(text), live, 'shop', [])).toEqual([
       { service: 'shop_web', fields: [{ name: 'replicas', now: '5', after: '2', drift: true }] },
     ])
-    expect(findStackDrift(effective, () => null, live, 'shop')[0]?.fields[0]).toMatchObject({
+    expect(findStackDrift(effective, () => null, live, 'shop', [])[0]?.fields[0]).toMatchObject({
       now: '5',
       after: null,
     })

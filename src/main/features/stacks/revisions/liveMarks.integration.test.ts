@@ -74,6 +74,25 @@ test.each(['rollback', 'pause'])('an update that ends with a %s is not live', as
   await stack.expectLive('1 all')
 })
 
+test('an unchanged database does not make a revision live whose site is down', async () => {
+  const stack = open('down')
+  const db = { image: 'store:1' }
+  await stack.deploy({ web: { image: 'nginx:1' }, db })
+  expect((await stack.deploy({ web: { image: 'nginx:broken' }, db })).state).toBe('paused')
+  await stack.expectLive('')
+  const { revision, live } = await stack.plan({ web: { image: 'nginx:3' }, db })
+  expect([revision, live]).toEqual([2, undefined])
+})
+
+test('a service’s own rollback makes the earlier revision live', async () => {
+  const stack = open('back')
+  for (const tag of ['1', '2'])
+    await stack.deploy({ web: { image: `nginx:${tag}` }, db: { image: 'store:1' } })
+  await runToSuccess(demo, { kind: 'service.rollback', service: 'back_web', stackFile: false })
+  await stack.expectLive('1 all')
+  expect(await stack.plan({ web: { image: 'nginx:3' } })).toMatchObject({ revision: 1, live: 'all' })
+})
+
 test('an edit stays live, and another image leaves the revision partly live', async () => {
   const stack = open('edited')
   await stack.deploy(app('1'))

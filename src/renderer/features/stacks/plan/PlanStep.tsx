@@ -179,7 +179,8 @@ export function PlanStep(props: PlanStepProps) {
           <>
             {plan.code && `${formatCode(plan.code)} · `}
             compared with the cluster <RelativeTime at={plan.asOf} suffix="ago" />
-            {plan.revision !== null && <> · revision {plan.revision} is live</>}
+            {plan.revision !== null &&
+              ` · ${plan.live ? `revision ${plan.revision}` : 'no revision'} is ${plan.live === 'partly' ? 'partly ' : ''}live`}
           </>
         ),
       )}
