@@ -55,10 +55,13 @@ export const connectionsContract = {
   test: command(z.union([byId, connectionDraft]), connectionTest, {
     needs: (input) => ('id' in input ? { clusters: [input.id] } : admin),
   }),
-  /** Like `test`, but reports why the test is waiting, if it is. The last item has the result. */
+  /**
+   * Like `test`, but reports why the test is waiting, if it is. The last item has the result. If the draft edits
+   * the connection `editedId`, its saved secrets are used for the logins that are unchanged.
+   */
   testWithProgress: stream(
     'latest',
-    connectionDraft,
+    connectionDraft.extend({ editedId: z.string().optional() }),
     z.object({ waiting: z.string().nullable(), result: connectionTest.nullable() }),
     admin,
   ),

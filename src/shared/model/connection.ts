@@ -138,17 +138,20 @@ export type ConnectionDraftInput = z.input<typeof connectionDraft>
 export const secretState = z.enum(['none', 'saved', 'session', 'missing'])
 export type SecretState = z.infer<typeof secretState>
 
-const withoutSecret = (auth: SshAuth): SshAuth => {
-  if (auth.kind === 'key') return { ...auth, passphrase: null }
-  return auth.kind === 'password' ? { kind: 'password', password: null } : auth
+/** The hops that have a saved secret: 0 for the target, 1 and up for its jump hosts, and `SUDO_HOP`. */
+export const savedSecrets = z.array(z.number().int()).optional()
+
+export function withSecret(auth: SshAuth, secret: string | null): SshAuth {
+  if (auth.kind === 'key') return { ...auth, passphrase: secret }
+  return auth.kind === 'password' ? { kind: 'password', password: secret } : auth
 }
 
 export function withoutSecrets(from: Endpoint): Endpoint {
   if (from.kind !== 'ssh' && from.kind !== 'local') return from
   const { sudoPassword: _, ...bare } = from
   if (bare.kind === 'local') return bare
-  const jump = bare.jump.map((hop) => ({ ...hop, auth: withoutSecret(hop.auth) }))
-  return { ...bare, auth: withoutSecret(bare.auth), jump }
+  const jump = bare.jump.map((hop) => ({ ...hop, auth: withSecret(hop.auth, null) }))
+  return { ...bare, auth: withSecret(bare.auth, null), jump }
 }
 
 /** A connection that is safe to send to clients. Parsing sets `passphrase` and `password` to null. */
@@ -165,6 +168,7 @@ export const connection = z.object({
   /** Display text, such as `ssh deploy@10.20.0.11 through bastion.ams`. */
   address: z.string(),
   secrets: secretState,
+  savedSecrets,
   createdAt: z.iso.datetime(),
   /** The swarm that this connection last reached. Omitted if it has never reached a manager. */
   swarmId: z.string().optional(),

@@ -1,7 +1,7 @@
 // Direct connections to a node's Docker Engine and shell, for work that cannot be done through a manager.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
-import { endpoint, authPrompt, withoutSecrets } from './connection.ts'
+import { endpoint, authPrompt, savedSecrets, withoutSecrets } from './connection.ts'
 
 /**
  * How Swarmdeck connects to a node:
@@ -44,6 +44,7 @@ export const nodeConnectionInfo = z.object({
   address: z.string(),
   /** The node's custom connection settings, for the edit form. Passwords and passphrases are removed. */
   own: endpoint.transform(withoutSecrets).nullable(),
+  savedSecrets,
   state: nodeConnectionState,
 })
 export type NodeConnectionInfo = z.infer<typeof nodeConnectionInfo>

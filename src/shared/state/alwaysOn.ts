@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { automationRule, automationRun } from './automation.ts'
-import { endpoint, sudoPassword } from '../model/connection.ts'
+import { savedSecrets, endpoint, sudoPassword } from '../model/connection.ts'
 import { stackRevision } from '../model/swarm/stack.ts'
 
 export const alwaysOnHost = z.object({
@@ -12,6 +12,7 @@ export const alwaysOnHost = z.object({
   address: z.string(),
   /** The connection settings, with passwords and passphrases removed. */
   endpoint,
+  savedSecrets,
   /** Null if the host is not responding. `error` has the reason. */
   running: z
     .object({ version: z.string(), build: z.string().optional(), since: z.iso.datetime() })

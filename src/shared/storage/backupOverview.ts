@@ -1,5 +1,6 @@
 // A cluster's data and its backups, as shown on the Backups page.
 import { z } from 'zod'
+import { savedSecrets } from '../model/connection.ts'
 import { appErrorData } from '../errors.ts'
 import { backupManifest, clusterData, fileProblem, restoreTest, unsupportedMount } from './backup.ts'
 import { backupDestination } from '../model/data/backupDestination.ts'
@@ -110,6 +111,7 @@ export const destinationState = backupDestination.extend({
   host: z.string().optional(),
   /** True if this computer does not have the destination. */
   isHostOnly: z.boolean().optional(),
+  savedSecrets,
   seenAt: z.iso.datetime().nullable(),
   problem: appErrorData.nullable(),
   /** The number of backups, across all clusters. */

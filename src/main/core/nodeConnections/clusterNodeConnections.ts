@@ -7,10 +7,11 @@ import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
-import { type EndpointSecrets, hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
+import { type EndpointSecrets, fillMissingSecrets, hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
+import { getSshPool } from '../ssh/sshPool.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
 import { KnownNodes } from './knownNodes.ts'
@@ -20,7 +21,7 @@ import { NodeRoutes, type CurrentRoute } from './nodeRoutes.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
 import { NodeConnection } from './nodeConnection.ts'
 import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
-import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
+import { CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
 import { isFailedLogin } from '../jobs/retryPolicy.ts'
 import { FailoverSearch } from './failoverSearch.ts'
@@ -67,7 +68,9 @@ export class ClusterNodeConnections {
   constructor(deps: ClusterNodeConnectionsDeps) {
     this.#deps = deps
     this.#knownNodes = new KnownNodes(deps.connectionId, deps.table)
-    this.#customRoutes = new CustomRoutes(deps.connectionId, this.#knownNodes, deps.secrets)
+    this.#customRoutes = new CustomRoutes(deps.connectionId, this.#knownNodes, deps.secrets, () =>
+      deps.route(),
+    )
     this.#routes = new NodeRoutes({
       transportDeps: deps.transportDeps,
       route: () => deps.route(),
@@ -109,7 +112,10 @@ export class ClusterNodeConnections {
     const hasEndpointChanged = this.#routes.hasEndpointChanged()
     if (hasEndpointChanged) this.#knownNodes.clearRoutes()
     this.#lastSavedNodeId = hasEndpointChanged ? null : this.savedNodeId()
-    if (hasEndpointChanged || this.#deps.route().parked) closing.push(this.#dropAll())
+    const { parked } = this.#deps.route()
+    for (const { candidate } of parked ? this.#nodes.values() : [])
+      if (candidate) getSshPool(this.#deps.transportDeps).forgetLogins(candidate.endpoint)
+    if (hasEndpointChanged || parked) closing.push(this.#dropAll())
     const snapshot = this.#deps.snapshot()
     if (isLive(snapshot)) closing.push(...this.#applySnapshot(snapshot), ...this.#retryRecovered(snapshot))
     await Promise.all(closing)

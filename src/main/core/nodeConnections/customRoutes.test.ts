@@ -50,6 +50,19 @@ describe('a custom route', () => {
     await fixture.links.set(id, 'n3', ssh({ host: 'nat', user: 'root' }), never)
     expect(fixture.opened.at(-1)?.secrets.hops).toEqual(['own secret'])
   })
+  it.each([
+    ['lost', null],
+    ['outdated', 'old'],
+  ])('uses the cluster’s password for the same login only, if its own is %s', async (_, own) => {
+    for (const last of [1, 2]) {
+      const node = { nodeId: `n${last}`, hostname: `node${last}`, address: `10.0.0.1${last}`, manager: true }
+      const endpoint = ssh({ host: node.address, user: 'ops' })
+      await fixture.links.remember(id, node, { endpoint, secrets: { hops: [own] } })
+    }
+    expect(await fixture.testNode('n1')).toMatchObject({ savedSecrets: [0] })
+    expect(await fixture.testNode('n2')).toMatchObject({ savedSecrets: own === null ? [] : [0] })
+    expect(fixture.opened.map(({ secrets }) => secrets.hops)).toEqual([['secret'], [own]])
+  })
   it('reuses the manager’s password only to log in to the manager as a jump host', async () => {
     const jump = [{ host: '10.0.0.11', port: 22, user: 'ops', auth: { kind: 'password' as const } }]
     fixture.machines.set('ops@inner through ops@10.0.0.11', { nodeId: 'n3' })

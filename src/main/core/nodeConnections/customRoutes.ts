@@ -1,32 +1,34 @@
 // Stores custom connection settings for nodes. The endpoint is saved in the node_links table, and its
 // passwords and passphrases are saved in the secret store.
-import { SUDO_HOP, type Endpoint } from '../../../shared/model/connection.ts'
-import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { hopsOf, canReuseSecret, findStaleSecretHops } from '../store/endpointSecrets.ts'
+import { fillMissingSecrets, type EndpointWithSecrets } from '../store/endpointSecrets.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
 import type { KnownNodes } from './knownNodes.ts'
 import type { NodeConnectionRow } from './nodeConnectionTable.ts'
-
-export interface EndpointWithSecrets {
-  readonly endpoint: Endpoint
-  readonly secrets: EndpointSecrets
-}
 
 export class CustomRoutes {
   readonly #connectionId: string
   readonly #knownNodes: KnownNodes
   readonly #secrets: Secrets
+  readonly #getClusterRoute: () => EndpointWithSecrets
 
-  constructor(connectionId: string, known: KnownNodes, secrets: Secrets) {
+  constructor(
+    connectionId: string,
+    known: KnownNodes,
+    secrets: Secrets,
+    getClusterRoute: () => EndpointWithSecrets,
+  ) {
+    this.#getClusterRoute = getClusterRoute
     this.#connectionId = connectionId
     this.#knownNodes = known
     this.#secrets = secrets
   }
 
-  get({ nodeId, own }: NodeConnectionRow): EndpointWithSecrets | null {
-    return own === null
-      ? null
-      : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
+  /** For a login that the cluster connection also uses, its secret comes first, so that it is entered only once. */
+  get({ nodeId, own: endpoint }: NodeConnectionRow): EndpointWithSecrets | null {
+    if (endpoint === null) return null
+    const secrets = this.#secrets.forEndpoint(this.#owner(nodeId), endpoint)
+    const routes = [this.#getClusterRoute(), { endpoint, secrets }]
+    return { endpoint, secrets: fillMissingSecrets(endpoint, { ...secrets, hops: [] }, routes) }
   }
 
   /** `endpoint` is stored unencrypted, so it must not contain secrets. */
@@ -62,28 +64,5 @@ export class CustomRoutes {
 
   #owner(nodeId: string): string {
     return owners.node(this.#connectionId, nodeId)
-  }
-}
-
-/** Fills in each omitted secret with the saved secret for the same SSH account, if there is one. */
-export function fillMissingSecrets(
-  endpoint: Endpoint,
-  enteredSecrets: EndpointSecrets,
-  savedRoutes: readonly EndpointWithSecrets[],
-): EndpointSecrets {
-  const known = savedRoutes.flatMap((route) =>
-    hopsOf(route.endpoint).map((hop, index) => ({ hop, secret: route.secrets.hops[index] ?? null })),
-  )
-  const sameAccountRoutes = savedRoutes.filter(
-    (route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP),
-  )
-  return {
-    hops: hopsOf(endpoint).map(
-      (targetHop, index) =>
-        enteredSecrets.hops[index] ??
-        known.find(({ hop, secret }) => secret !== null && canReuseSecret(hop, targetHop))?.secret ??
-        null,
-    ),
-    sudo: enteredSecrets.sudo ?? sameAccountRoutes.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,
   }
 }

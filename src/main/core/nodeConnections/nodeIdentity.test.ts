@@ -11,7 +11,7 @@ import {
 } from '../../../testing/docker/threeNodesFixture.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
-import { fillMissingSecrets } from './customRoutes.ts'
+import { fillMissingSecrets } from '../store/endpointSecrets.ts'
 import { confirmNode, inspectNode } from './inspectNode.ts'
 import type { NoFallbackManagerError } from './nodeConnections.ts'
 

@@ -7,7 +7,7 @@ import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { getOsUsername } from '../ssh/sshConfig.ts'
 import { resolveSshRoute } from '../ssh/sshRoute.ts'
 import { getCustomIdentityFiles } from '../ssh/sshSettings.ts'
-import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { listSavedHops, type EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { FallbackManager } from './nodeConnections.ts'
 import type { NodeConnectionRow } from './nodeConnectionTable.ts'
@@ -87,7 +87,8 @@ export class NodeRoutes {
       const candidate = node?.candidate ?? this.#deriveRoutes(row, connection)[0]
       const state = node?.state ?? { state: 'untested' }
       const { nodeId, hostname, own } = row
-      const base = { nodeId, hostname, own }
+      const custom = this.#deps.customRoutes.get(row)
+      const base = { nodeId, hostname, own, ...(custom && { savedSecrets: listSavedHops(custom.secrets) }) }
       if (candidate) return { ...base, way: candidate.way, address: hostAddress(candidate.endpoint), state }
       const noRouteState = {
         state: 'failed',

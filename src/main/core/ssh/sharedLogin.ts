@@ -66,9 +66,9 @@ export class SharedLogin {
   }
 
   /** Makes the next caller log in again. Work on the current sessions continues. */
-  retire(): void {
-    for (const session of this.#sessions) session.retire()
-    this.#sessions.clear()
+  retire(applies: (session: SshSession) => boolean = () => true): void {
+    for (const session of this.#sessions)
+      if (applies(session) && this.#sessions.delete(session)) session.retire()
   }
 
   async #logIn({ firstStep, variant, logIn }: LoginRequest, attempt: Attempt): Promise<SshSession> {

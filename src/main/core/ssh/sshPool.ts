@@ -57,6 +57,13 @@ class SshPool {
     for (const each of this.#usedBy(endpoint)) each.retryNow()
   }
 
+  /** Makes the next connection to the endpoint log in again, and check the host keys. */
+  forgetLogins(endpoint: Endpoint): void {
+    // Another cluster may need a jump host's second factor. Such a session closes as soon as it is unused.
+    for (const each of this.#usedBy(endpoint))
+      if (each instanceof SharedLogin) each.retire((session) => !session.requiresSecondFactor)
+  }
+
   /** Cancels pending logins, and closes each connection as soon as it is unused. */
   close(): void {
     this.#closed.abort()

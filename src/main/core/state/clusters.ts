@@ -25,7 +25,8 @@ import { testConnection } from '../docker/connection/testConnection.ts'
 import type { FallbackManager } from '../nodeConnections/nodeConnections.ts'
 import type { CurrentRoute } from '../nodeConnections/nodeRoutes.ts'
 import { ClusterHandle, type Recorder } from './clusterHandle.ts'
-import { splitEndpoint } from '../store/endpointSecrets.ts'
+import { fillMissingSecrets, listSavedHops, splitEndpoint } from '../store/endpointSecrets.ts'
+import { getSshPool } from '../ssh/sshPool.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
@@ -318,6 +319,7 @@ export class Clusters {
     const { link } = this.#getOrOpen(id)
     this.#setDisconnected(id, true)
     await link.disconnect()
+    getSshPool(this.#transportDeps).forgetLogins(this.#list.get(id).endpoint)
     this.#notifyListeners()
   }
 
@@ -377,7 +379,7 @@ export class Clusters {
 
   /** Tests a draft or a saved connection without saving anything. */
   async test(
-    target: { id: string } | ConnectionDraft,
+    target: { id: string } | (ConnectionDraft & { editedId?: string | undefined }),
     signal: AbortSignal,
     onStep?: Attempt['onStep'],
   ): Promise<ConnectionTest> {
@@ -394,7 +396,9 @@ export class Clusters {
       if (open?.state.state === 'failed' && !this.#disconnected.has(target.id)) open.link.retryNow()
       return result
     }
-    const { endpoint, hops } = splitEndpoint(target.endpoint)
+    const { endpoint, ...entered } = splitEndpoint(target.endpoint)
+    const edited = target.editedId === undefined ? [] : [this.route(target.editedId)]
+    const { hops } = fillMissingSecrets(endpoint, entered, edited)
     const result = await testConnection(endpoint, { hops }, this.#transportDeps, signal, onStep)
     const { swarmId } = result
     const duplicate = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
@@ -545,6 +549,7 @@ export class Clusters {
       demo: saved.endpoint.kind === 'demo',
       address: addressOf(saved.endpoint),
       secrets: this.#waitsForSecret(saved.id) ? 'missing' : this.#list.secretState(saved),
+      savedSecrets: listSavedHops(this.#list.secretsOf(saved)),
       ...(swarmId === null ? {} : { swarmId }),
     }
   }

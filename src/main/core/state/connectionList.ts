@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionDraft, Endpoint, SecretState } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
-import { hopsOf, splitEndpoint, findStaleSecretHops } from '../store/endpointSecrets.ts'
+import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import { owners } from '../store/secrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
@@ -78,8 +78,7 @@ export class ConnectionList {
     this.#store.connections.update(saved)
     this.#saved.set(id, saved)
     if (split === null) return { saved, moved: false }
-    for (const hop of findStaleSecretHops(split.endpoint, before.endpoint))
-      this.#store.secrets.forget(id, hop)
+    await this.#store.secrets.reassign(id, before.endpoint, split.endpoint)
     await this.#store.secrets.saveAll(id, secrets ?? split)
     const same = JSON.stringify(before.endpoint) === JSON.stringify(split.endpoint)
     return { saved, moved: !same || [...split.hops, split.sudo].some((secret) => secret !== null) }

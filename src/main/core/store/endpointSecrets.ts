@@ -1,12 +1,23 @@
 // Separates passwords and passphrases from the endpoint that they belong to.
 import { assertNever } from '../../../shared/errors.ts'
-import { SUDO_HOP, type Endpoint, type SshAuth, type SshHop } from '../../../shared/model/connection.ts'
+import {
+  SUDO_HOP,
+  withSecret,
+  type Endpoint,
+  type SshAuth,
+  type SshHop,
+} from '../../../shared/model/connection.ts'
 
 /** The password or passphrase for each SSH hop. Index 0 is the target host, followed by the jump hosts in order. */
 export interface EndpointSecrets {
   readonly hops: ReadonlyArray<string | null>
   /** The sudo password on the target, if it differs from the login password. */
   readonly sudo?: string | null
+}
+
+export interface EndpointWithSecrets {
+  readonly endpoint: Endpoint
+  readonly secrets: EndpointSecrets
 }
 
 export interface SplitEndpoint {
@@ -28,8 +39,8 @@ export function splitEndpoint(input: Endpoint): SplitEndpoint {
   return {
     endpoint: {
       ...bare,
-      auth: withoutSecret(bare.auth),
-      jump: bare.jump.map((hop) => ({ ...hop, auth: withoutSecret(hop.auth) })),
+      auth: withSecret(bare.auth, null),
+      jump: bare.jump.map((hop) => ({ ...hop, auth: withSecret(hop.auth, null) })),
     },
     hops: hopsOf(input).map((hop) => secretOf(hop.auth)),
     sudo,
@@ -66,6 +77,34 @@ export function findStaleSecretHops(after: Endpoint, before: Endpoint): number[]
   return before.kind === after.kind && !stale.includes(0) ? stale : [SUDO_HOP, ...stale]
 }
 
+/** Fills in each omitted secret with the saved secret for the same SSH account, if there is one. */
+export function fillMissingSecrets(
+  endpoint: Endpoint,
+  enteredSecrets: EndpointSecrets,
+  savedRoutes: readonly EndpointWithSecrets[],
+): EndpointSecrets {
+  const known = savedRoutes.flatMap((route) =>
+    hopsOf(route.endpoint).map((hop, index) => ({ hop, secret: route.secrets.hops[index] ?? null })),
+  )
+  const sameAccountRoutes = savedRoutes.filter(
+    (route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP),
+  )
+  return {
+    hops: hopsOf(endpoint).map(
+      (targetHop, index) =>
+        enteredSecrets.hops[index] ??
+        known.find(({ hop, secret }) => secret !== null && canReuseSecret(hop, targetHop))?.secret ??
+        null,
+    ),
+    sudo: enteredSecrets.sudo ?? sameAccountRoutes.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,
+  }
+}
+
+export const listSavedHops = ({ hops, sudo }: EndpointSecrets): number[] => [
+  ...(sudo ? [SUDO_HOP] : []),
+  ...hops.flatMap((secret, hop) => (secret === null ? [] : hop)),
+]
+
 function secretOf(auth: SshAuth): string | null {
   switch (auth.kind) {
     case 'password':
@@ -76,21 +115,6 @@ function secretOf(auth: SshAuth): string | null {
     case 'agent':
     case 'interactive':
       return null
-    default:
-      return assertNever(auth)
-  }
-}
-
-function withoutSecret(auth: SshAuth): SshAuth {
-  switch (auth.kind) {
-    case 'password':
-      return { kind: 'password', password: null }
-    case 'key':
-      return { kind: 'key', path: auth.path, passphrase: null }
-    case 'auto':
-    case 'agent':
-    case 'interactive':
-      return auth
     default:
       return assertNever(auth)
   }

@@ -3,7 +3,7 @@
 // memory. Never log secrets or send them out of the main process. Only a draft returns to its author.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { hopsOf } from './endpointSecrets.ts'
+import { fillMissingSecrets, findStaleSecretHops, hopsOf } from './endpointSecrets.ts'
 import { SUDO_HOP, type Endpoint, type SecretState } from '../../../shared/model/connection.ts'
 import type { Log, SecretStore } from '../deps.ts'
 import type { EndpointSecrets } from './endpointSecrets.ts'
@@ -198,6 +198,15 @@ export class Secrets {
   async saveAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
     for (const [hop, secret] of [...hops.entries(), [SUDO_HOP, sudo] as const])
       if (secret !== null) await this.save(owner, hop, secret)
+  }
+
+  /** After an endpoint is edited, keeps each secret only for its login, which may now be another hop. */
+  async reassign(owner: string, before: Endpoint, after: Endpoint): Promise<void> {
+    const saved = { endpoint: before, secrets: this.forEndpoint(owner, before) }
+    const { hops } = fillMissingSecrets(after, { hops: [] }, [saved])
+    const stale = findStaleSecretHops(after, before)
+    for (const hop of stale) this.forget(owner, hop)
+    if (stale.length > 0) await this.saveAll(owner, { hops })
   }
 
   /**

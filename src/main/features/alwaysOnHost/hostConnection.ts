@@ -10,7 +10,7 @@ import { RecentRefusal } from '../../core/hosts/recentRefusal.ts'
 import type { Core } from '../../core/core.ts'
 import { createShutdownError } from '../../core/jobs/runningWork.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { fillMissingSecrets, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { connectRemoteHost, withDeadline, type RemoteHost } from './remoteHost.ts'
 
@@ -129,16 +129,13 @@ export class HostConnection {
    */
   async attach(
     endpoint: Endpoint,
-    { hops, sudo }: EndpointSecrets,
+    entered: EndpointSecrets,
     check?: (remote: RemoteHost) => Promise<void>,
   ): Promise<void> {
     const { database, secrets } = this.#core.store
-    const savedSecrets = secrets.forEndpoint(owners.alwaysOn, endpoint)
-    const isSame = JSON.stringify(this.chosen()?.endpoint) === JSON.stringify(endpoint)
-    const credentials = {
-      hops: hops.map((secret, hop) => secret ?? (isSame ? (savedSecrets.hops[hop] ?? null) : null)),
-      sudo: sudo ?? (isSame ? (savedSecrets.sudo ?? null) : null),
-    }
+    const before = this.chosen()?.endpoint
+    const saved = before ? [{ endpoint: before, secrets: secrets.forEndpoint(owners.alwaysOn, before) }] : []
+    const credentials = fillMissingSecrets(endpoint, entered, saved)
     const next = await this.connect(endpoint, credentials)
     await check?.(withDeadline(next.remote, STATUS_TIMEOUT_MS)).catch(async (error: unknown) => {
       next.remote.close()

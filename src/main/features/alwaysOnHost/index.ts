@@ -26,7 +26,8 @@ import { DowntimeWatch, HostWatch } from './outageWatchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { isNewerVersion } from '../../core/images/newestVersion.ts'
-import { splitEndpoint } from '../../core/store/endpointSecrets.ts'
+import { listSavedHops, splitEndpoint } from '../../core/store/endpointSecrets.ts'
+import { owners } from '../../core/store/secrets.ts'
 import { HostTasks } from './install/hostTasks.ts'
 import { installHandlers } from './install/installHandlers.ts'
 import type { TransferSource } from './install/returnRules.ts'
@@ -158,7 +159,8 @@ export function createAlwaysOnFeature(
 
   async function describeHost(): Promise<AlwaysOnHost> {
     const { name, endpoint } = hostConnection.require()
-    const host = { name, endpoint, address: openHost(endpoint, { hops: [] }).address }
+    const savedSecrets = listSavedHops(store.secrets.forEndpoint(owners.alwaysOn, endpoint))
+    const host = { name, endpoint, savedSecrets, address: openHost(endpoint, { hops: [] }).address }
     try {
       const running = await hostConnection.use(readStatus)
       const isOutdated =

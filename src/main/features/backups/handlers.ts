@@ -64,7 +64,8 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
         storedBytes,
         ...(incrementalCopies > 0 && { incrementalCopies }),
       }
-      return visibleDestination({ ...each, ...counts }, caller)
+      const ssh = each.place.kind === 'ssh' && { savedSecrets: destinations.listSavedSecrets(each) }
+      return visibleDestination({ ...each, ...counts, ...ssh }, caller)
     })
   const buildResponse = (
     connectionId: string,

@@ -1,10 +1,9 @@
 // Extracts the passwords and passphrases from a setup draft and stores them encrypted. They are decrypted
 // only to connect to the servers.
-import { isDeepStrictEqual } from 'node:util'
-import { SUDO_HOP, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, withSecret, type Endpoint } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup/setup.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
-import { hopsOf, splitEndpoint, findStaleSecretHops } from '../../core/store/endpointSecrets.ts'
+import { hopsOf, listSavedHops, splitEndpoint } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 export interface SplitChoices {
@@ -60,18 +59,13 @@ export async function saveSecrets(
   before: SetupChoices,
   { choices, secrets: submitted }: SplitChoices,
 ): Promise<void> {
-  const deleteStaleSecrets = (machineId: string | null, previous: Endpoint, current: Endpoint): void => {
-    for (const hop of findStaleSecretHops(current, previous)) secrets.forget(owners.setup(id, machineId), hop)
-  }
-  if (!isDeepStrictEqual(before.shared, choices.shared)) {
-    deleteStaleSecrets(null, sharedEndpoint(before), sharedEndpoint(choices))
-  }
+  await secrets.reassign(owners.setup(id, null), sharedEndpoint(before), sharedEndpoint(choices))
   for (const machine of before.machines) {
     const updatedMachine = choices.machines.find((each) => each.id === machine.id)
     if (updatedMachine === undefined) secrets.forgetAll(owners.setup(id, machine.id))
     else
-      deleteStaleSecrets(
-        machine.id,
+      await secrets.reassign(
+        owners.setup(id, machine.id),
         machineEndpoint(machine, before.shared),
         machineEndpoint(updatedMachine, choices.shared),
       )
@@ -126,6 +120,15 @@ export function machinesWithoutSecret(secrets: Secrets, id: string, choices: Set
     .map((machine) => machine.id)
 }
 
+export function listSavedSecrets(secrets: Secrets, id: string, choices: SetupChoices) {
+  const saved = { '': listSavedHops(secrets.forEndpoint(owners.setup(id, null), sharedEndpoint(choices))) }
+  const byMachine = choices.machines.map((machine): [string, number[]] => [
+    machine.id,
+    listSavedHops(secretsOf(secrets, id, machine, machineEndpoint(machine, choices.shared))),
+  ])
+  return { ...saved, ...Object.fromEntries(byMachine) }
+}
+
 /** Puts the secrets back into an endpoint, so that it can be saved as a connection. */
 export function endpointWithSecrets(endpoint: Endpoint, { hops, sudo = null }: EndpointSecrets): Endpoint {
   if (endpoint.kind === 'local') return { ...endpoint, sudoPassword: sudo }
@@ -133,13 +136,10 @@ export function endpointWithSecrets(endpoint: Endpoint, { hops, sudo = null }: E
   return {
     ...endpoint,
     sudoPassword: sudo,
-    auth: authWith(endpoint.auth, hops[0] ?? null),
-    jump: endpoint.jump.map((hop, index) => ({ ...hop, auth: authWith(hop.auth, hops[index + 1] ?? null) })),
+    auth: withSecret(endpoint.auth, hops[0] ?? null),
+    jump: endpoint.jump.map((hop, index) => ({
+      ...hop,
+      auth: withSecret(hop.auth, hops[index + 1] ?? null),
+    })),
   }
-}
-
-function authWith(auth: SshAuth, secret: string | null): SshAuth {
-  if (secret === null) return auth
-  if (auth.kind === 'password') return { kind: 'password', password: secret }
-  return auth.kind === 'key' ? { ...auth, passphrase: secret } : auth
 }

@@ -9,7 +9,7 @@ import {
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { applyChoicesPatch, type ChoicesPatch } from './validateChoices.ts'
-import { saveSecret, saveSecrets, splitChoices } from './draftSecrets.ts'
+import { listSavedSecrets, saveSecret, saveSecrets, splitChoices } from './draftSecrets.ts'
 import { planSteps } from './plan.ts'
 import {
   addressesOf,
@@ -55,6 +55,7 @@ export class SetupSession {
       operationId: operation?.id ?? null,
       choices,
       secretsMissing: [...input.secretsMissing],
+      savedSecrets: listSavedSecrets(this.#deps.secrets, id, choices),
       checks: input.checks.map((check) => withoutFixedFindings(check, this.#checks.repaired)),
       reach: [...input.reach],
       recommendation: recommendationOf(input),

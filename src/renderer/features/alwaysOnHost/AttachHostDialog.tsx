@@ -34,9 +34,7 @@ export function AttachHostDialog({ current, suggested, onClose }: AttachHostDial
   const secretStorageNote = useSecretStorageNote()
   const edited = suggested === undefined ? current : null
   const form = useEndpointForm(
-    edited === null
-      ? prefillForm(suggested)
-      : toConnectionForm({ name: edited.name, readOnly: false, endpoint: edited.endpoint }),
+    edited === null ? prefillForm(suggested) : toConnectionForm({ ...edited, readOnly: false }),
     (values) => validateConnectionForm({ ...values, name: 'host' }, edited?.endpoint),
   )
   const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
@@ -73,7 +71,7 @@ export function AttachHostDialog({ current, suggested, onClose }: AttachHostDial
         errorTitle="The host was not saved."
         note={secretStorageNote}
       >
-        <EndpointFields {...form.endpointProps} secretKnown={edited !== null} hasEngine={false} autoFocus />
+        <EndpointFields {...form.endpointProps} hasEngine={false} autoFocus />
       </DialogForm>
     </Modal>
   )

@@ -109,7 +109,7 @@ export function ServerPicker({ choice }: { readonly choice: ServerChoice }) {
           })}
           noValidate
         >
-          <EndpointFields {...endpointForm.endpointProps} secretKnown={false} hasEngine={false} autoFocus />
+          <EndpointFields {...endpointForm.endpointProps} hasEngine={false} autoFocus />
           {checkButton}
         </form>
       )}

@@ -102,7 +102,6 @@ export function LocationFields({ form, connectionId, host, isNew, autoFocus = fa
               }
               errors={errors}
               path="target"
-              secretKnown={!isNew}
             />
           </fieldset>
           {renderTextField('path', 'Remote folder', '/srv/backups')}
@@ -110,7 +109,6 @@ export function LocationFields({ form, connectionId, host, isNew, autoFocus = fa
             jump={values.ssh.jump}
             onChange={(jump) => set({ ssh: { ...values.ssh, jump } })}
             errors={errors}
-            secretKnown={!isNew}
           />
         </>
       )}

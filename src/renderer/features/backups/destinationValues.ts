@@ -60,7 +60,12 @@ export function toFormValues(destination: DestinationState | null): DestinationV
     path: location === undefined || location.kind === 's3' ? '' : location.path,
     ssh:
       location?.kind === 'ssh'
-        ? toConnectionForm({ name: 'destination', readOnly: false, endpoint: location.endpoint })
+        ? toConnectionForm({
+            name: 'destination',
+            readOnly: false,
+            endpoint: location.endpoint,
+            savedSecrets: destination?.savedSecrets,
+          })
         : emptyForm(),
     url: s3?.url ?? '',
     region: s3?.region ?? 'us-east-1',

@@ -86,8 +86,9 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
     form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
   const runTest = async (draft: ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest | null> => {
+    const input = { ...draft, editedId: existing?.id }
     try {
-      for await (const { waiting, result } of client.connections.testWithProgress(draft, { signal })) {
+      for await (const { waiting, result } of client.connections.testWithProgress(input, { signal })) {
         if (result !== null) return result
         setWaitMessage(waiting)
       }
@@ -161,12 +162,7 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
               onChange={(kind) => change({ kind })}
               data={ENDPOINT_KINDS}
             />
-            <EndpointFields
-              {...form.endpointProps}
-              onChange={change}
-              secretKnown={existing?.secrets === 'saved' || existing?.secrets === 'session'}
-              autoFocus={isNew}
-            />
+            <EndpointFields {...form.endpointProps} onChange={change} autoFocus={isNew} />
           </>
         )}
         <Switch
@@ -241,7 +237,7 @@ function initialForm(
 ): ConnectionForm {
   if (connection !== undefined)
     return toConnectionForm(
-      discovered === null ? connection : { ...connection, endpoint: discovered.endpoint },
+      discovered === null ? connection : { ...connection, endpoint: discovered.endpoint, savedSecrets: [] },
     )
   if (discovered !== null)
     return toConnectionForm({ name: discovered.name, readOnly: false, endpoint: discovered.endpoint })

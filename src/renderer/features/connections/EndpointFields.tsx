@@ -1,7 +1,7 @@
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { PathInput } from '../../ui/form/PathInput.tsx'
-import { expandTlsAddress, type ConnectionForm } from './connectionForm.ts'
+import { expandTlsAddress, isSameLogin, type ConnectionForm } from './connectionForm.ts'
 import { SshHostFields } from './SshHostFields.tsx'
 import { JumpHostFields } from './JumpHostFields.tsx'
 import dialog from './Dialog.module.css'
@@ -10,7 +10,6 @@ export interface EndpointFieldsProps {
   readonly form: ConnectionForm
   readonly onChange: (patch: Partial<ConnectionForm>) => void
   readonly errors: FieldErrors
-  readonly secretKnown: boolean
   readonly autoFocus: boolean
   /** Set to false to hide the Docker socket field. */
   readonly hasEngine?: boolean
@@ -25,7 +24,6 @@ function SshFields({
   form,
   onChange,
   errors,
-  secretKnown: hasSavedSecret,
   autoFocus,
   hasEngine: showsDockerSocket = true,
 }: EndpointFieldsProps) {
@@ -38,12 +36,9 @@ function SshFields({
           onJump={(jump, target) => onChange({ target, jump: [...form.jump, ...jump] })}
           errors={errors}
           path="target"
-          secretKnown={hasSavedSecret}
           autoFocus={autoFocus}
         />
-        {form.target.user.trim() !== 'root' && (
-          <SudoField form={form} onChange={onChange} secretKnown={hasSavedSecret} />
-        )}
+        {form.target.user.trim() !== 'root' && <SudoField form={form} onChange={onChange} />}
         {showsDockerSocket && (
           <TextInput
             label="Remote Docker socket"
@@ -55,17 +50,12 @@ function SshFields({
           />
         )}
       </fieldset>
-      <JumpHostFields
-        jump={form.jump}
-        onChange={(jump) => onChange({ jump })}
-        errors={errors}
-        secretKnown={hasSavedSecret}
-      />
+      <JumpHostFields jump={form.jump} onChange={(jump) => onChange({ jump })} errors={errors} />
     </>
   )
 }
 
-function LocalFields({ form, onChange, errors, secretKnown: hasSavedSecret }: EndpointFieldsProps) {
+function LocalFields({ form, onChange, errors }: EndpointFieldsProps) {
   return (
     <>
       <TextInput
@@ -77,26 +67,26 @@ function LocalFields({ form, onChange, errors, secretKnown: hasSavedSecret }: En
         autoComplete="off"
         spellCheck={false}
       />
-      {/^\/[^/]/.test(form.localSocket) && (
-        <SudoField form={form} onChange={onChange} secretKnown={hasSavedSecret} />
-      )}
+      {/^\/[^/]/.test(form.localSocket) && <SudoField form={form} onChange={onChange} />}
     </>
   )
 }
 
-type SudoFieldProps = Pick<EndpointFieldsProps, 'form' | 'onChange' | 'secretKnown'>
+type SudoFieldProps = Pick<EndpointFieldsProps, 'form' | 'onChange'>
 
 /** The sudo password is used only to back up managers, open firewall ports and control the Docker service. */
-function SudoField({ form, onChange, secretKnown: hasSavedSecret }: SudoFieldProps) {
+function SudoField({ form, onChange }: SudoFieldProps) {
+  const { kind, target, savedSudo } = form
+  const hasSavedSecret = savedSudo?.kind === kind && (kind !== 'ssh' || isSameLogin(target, savedSudo.target))
   const usesPassword = form.kind === 'ssh' && form.target.auth === 'password'
   return (
     <PasswordInput
       label="Password for sudo (if needed)"
       placeholder={
-        usesPassword
-          ? 'Same as the login password'
-          : hasSavedSecret
-            ? 'Leave empty to keep the saved password'
+        hasSavedSecret
+          ? 'Leave empty to keep the saved password'
+          : usesPassword
+            ? 'Same as the login password'
             : ''
       }
       value={form.sudoPassword}

@@ -12,10 +12,9 @@ export interface JumpFieldsProps {
   readonly onChange: (jump: readonly HopForm[]) => void
   /** Keyed by path, such as `jump.0.host`. */
   readonly errors: FieldErrors
-  readonly secretKnown: boolean
 }
 
-export function JumpHostFields({ jump, onChange, errors, secretKnown: hasSavedSecret }: JumpFieldsProps) {
+export function JumpHostFields({ jump, onChange, errors }: JumpFieldsProps) {
   const set = (index: number, hop: HopForm) =>
     onChange(jump.map((each, position) => (position === index ? hop : each)))
   return (
@@ -44,7 +43,6 @@ export function JumpHostFields({ jump, onChange, errors, secretKnown: hasSavedSe
             onJump={(before, next) => onChange(jump.toSpliced(index, 1, ...before, next))}
             errors={errors}
             path={`jump.${index}`}
-            secretKnown={hasSavedSecret}
           />
         </fieldset>
       ))}

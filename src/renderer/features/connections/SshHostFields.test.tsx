@@ -8,7 +8,7 @@ import { SshHostFields } from './SshHostFields.tsx'
 
 function Fields() {
   const [hop, setHop] = useState(emptyHop)
-  return <SshHostFields hop={hop} onChange={setHop} errors={{}} path="target" secretKnown={false} />
+  return <SshHostFields hop={hop} onChange={setHop} errors={{}} path="target" />
 }
 const values = () => ['Host', 'Port', 'Login'].map((label) => screen.getByLabelText(label, { exact: true }))
 

@@ -1,7 +1,7 @@
 // Address and authentication fields for one SSH hop. A hop is either the target host or a jump host.
 import { PasswordInput, Select, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
-import { expandHop, type AuthKind, type HopForm } from './connectionForm.ts'
+import { expandHop, isSameLogin, type AuthKind, type HopForm } from './connectionForm.ts'
 import dialog from './Dialog.module.css'
 import { KeyFileField } from './KeyFileField.tsx'
 
@@ -11,8 +11,6 @@ export interface HopFieldsProps {
   readonly errors: FieldErrors
   /** Prefix of this hop's keys in `errors`, such as `target` or `jump.0`. */
   readonly path: string
-  /** Whether a password or passphrase is already saved. If so, leaving the field empty keeps the saved value. */
-  readonly secretKnown: boolean
   readonly autoFocus?: boolean
   /** Set to false to hide the Host field, for example if the credentials apply to several hosts. */
   readonly withHost?: boolean
@@ -33,7 +31,6 @@ export function SshHostFields({
   onChange,
   errors,
   path,
-  secretKnown: hasSavedSecret,
   autoFocus = false,
   withHost = true,
   onJump,
@@ -117,12 +114,20 @@ export function SshHostFields({
       {(hop.auth === 'key' || hop.auth === 'password') && (
         <PasswordInput
           label={hop.auth === 'key' ? 'Passphrase (if the key has one)' : 'Password'}
-          placeholder={hasSavedSecret ? 'Leave empty to keep the saved value' : ''}
+          placeholder={isSameLogin(hop, hop.savedFor) ? 'Leave empty to keep the saved value' : ''}
           value={hop.secret}
           onChange={(event) => set({ secret: event.currentTarget.value })}
           error={error('secret')}
           autoComplete="off"
           visibilityToggleButtonProps={{ 'aria-label': 'Show secret' }}
+        />
+      )}
+      {hop.hostKey !== undefined && (
+        <TextInput
+          label="Expected host key fingerprint"
+          value={hop.hostKey}
+          onChange={(event) => set({ hostKey: event.currentTarget.value })}
+          error={error('hostKey')}
         />
       )}
     </>

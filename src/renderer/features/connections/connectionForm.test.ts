@@ -4,9 +4,11 @@ import {
   emptyForm,
   emptyHop,
   fieldOf,
+  isSameLogin,
   toConnectionForm,
   validateConnectionForm,
   type ConnectionForm,
+  type HopForm,
 } from './connectionForm.ts'
 
 const ssh = (overrides: Partial<ConnectionForm> = {}): ConnectionForm => ({
@@ -148,4 +150,42 @@ test('maps error paths to form fields', () => {
   expect(fieldOf('ssh', ['endpoint', 'jump', '0', 'auth', 'path'])).toBe('jump.0.keyPath')
   expect(fieldOf('tls', ['endpoint', 'key'])).toBe('certKey')
   expect(fieldOf('ssh', ['name'])).toBe('name')
+})
+
+describe('a saved secret', () => {
+  const hop = { host: 'node1', port: 22, user: 'ops', hostKey: `SHA256:${'A'.repeat(43)}` }
+  const auth = { kind: 'key', path: '~/k' } as const
+  const endpoint: Endpoint = {
+    kind: 'ssh',
+    ...hop,
+    auth,
+    socket: '/s',
+    jump: [{ ...hop, host: 'gate', auth }],
+  }
+  const form = toConnectionForm({ name: 'prod', readOnly: false, endpoint, savedSecrets: [0] })
+  const edit = (changes: Partial<HopForm>) => ({ ...form, target: { ...form.target, ...changes } })
+
+  test('is known for each hop', () => {
+    expect([form.target, ...form.jump].map((each) => isSameLogin(each, each.savedFor))).toEqual([true, false])
+  })
+
+  test.each([{ host: 'node2' }, { port: '2222' }, { user: 'root' }])(
+    'is asked for again after %j',
+    (changes) => {
+      expect(Object.keys(errorsOf(edit(changes)))).toEqual(['target.secret'])
+      expect(errorsOf(edit({ ...changes, secret: 'typed' }))).toEqual({})
+    },
+  )
+
+  test.each<Partial<HopForm>>([{}, { keyPath: '~/other' }, { host: 'node2', auth: 'agent' }])(
+    'is not asked for after %j',
+    (changes) => expect(errorsOf(edit(changes))).toEqual({}),
+  )
+
+  test('stays if the user replaces the expected host key', () => {
+    const hostKey = `SHA256:${'B'.repeat(43)}`
+    expect(validateConnectionForm(edit({ hostKey }), endpoint)).toMatchObject({
+      draft: { endpoint: { hostKey } },
+    })
+  })
 })

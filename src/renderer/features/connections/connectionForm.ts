@@ -3,9 +3,11 @@ import { assertNever } from '../../../shared/errors.ts'
 import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/text/sshAddress.ts'
 import {
   connectionDraft,
+  SUDO_HOP,
   type Connection,
   type ConnectionDraft,
   type Endpoint,
+  type SshHop,
 } from '../../../shared/model/connection.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 
@@ -20,9 +22,24 @@ export interface HopForm {
   readonly keyPath: string
   /** The password or key passphrase. If empty, the saved secret is kept. */
   readonly secret: string
+  /** The login that the saved secret belongs to, if one is saved. */
+  readonly savedFor?: Login | undefined
+  /** The expected fingerprint, if the saved settings have one. */
+  readonly hostKey?: string | undefined
   /** React list key. */
   readonly key: string
 }
+
+type Login = Pick<HopForm, 'host' | 'port' | 'user' | 'auth' | 'keyPath'>
+
+const isSameMethod = (a: Login, b: Login): boolean =>
+  a.auth === b.auth && (a.auth !== 'key' || a.keyPath.trim() === b.keyPath.trim())
+
+/** Whether a secret that was saved for `saved` applies to `hop`. The main process decides this in the same way. */
+export const isSameLogin = (hop: Login, saved: Login | undefined): boolean =>
+  saved !== undefined &&
+  isSameMethod(hop, saved) &&
+  (['host', 'port', 'user'] as const).every((field) => hop[field].trim() === saved[field])
 
 export interface ConnectionForm {
   readonly name: string
@@ -32,6 +49,7 @@ export interface ConnectionForm {
   readonly jump: readonly HopForm[]
   /** Needed only if it differs from the login password. If empty, the saved sudo password is kept. */
   readonly sudoPassword: string
+  readonly savedSudo?: { readonly kind: ConnectionForm['kind']; readonly target: Login }
   readonly remoteSocket: string
   readonly localSocket: string
   readonly tlsHost: string
@@ -135,16 +153,25 @@ export function expandForm(form: ConnectionForm): ConnectionForm {
 }
 
 /** Secret fields start empty, because saved secrets are never sent to the renderer. */
-export function toConnectionForm(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>): ConnectionForm {
-  const base: ConnectionForm = { ...emptyForm(), name: saved.name, readOnly: saved.readOnly }
-  const { endpoint } = saved
+export function toConnectionForm(
+  saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint' | 'savedSecrets'>,
+): ConnectionForm {
+  const { name, readOnly, endpoint, savedSecrets = [] } = saved
+  const target = endpoint.kind === 'ssh' ? hopForm(endpoint, savedSecrets.includes(0)) : emptyHop()
+  const savedSudo = { kind: endpoint.kind === 'ssh' ? 'ssh' : 'local', target } as const
+  const base = {
+    ...emptyForm(),
+    name,
+    readOnly,
+    target,
+    ...(savedSecrets.includes(SUDO_HOP) && { savedSudo }),
+  }
   switch (endpoint.kind) {
     case 'ssh':
       return {
         ...base,
         kind: 'ssh',
-        target: hopForm(endpoint),
-        jump: endpoint.jump.map(hopForm),
+        jump: endpoint.jump.map((hop, index) => hopForm(hop, savedSecrets.includes(index + 1))),
         remoteSocket: endpoint.socket,
       }
     case 'local':
@@ -180,12 +207,23 @@ export function validateConnectionForm(
     readOnly: form.readOnly,
     endpoint: endpointOf(form, existing),
   })
-  if (parsed.success) return { draft: parsed.data }
   const errors: Record<string, string> = {}
-  for (const issue of parsed.error.issues)
+  for (const [index, hop] of (form.kind === 'ssh' ? [form.target, ...form.jump] : []).entries())
+    if (losesSecret(hop))
+      errors[`${index === 0 ? 'target' : `jump.${index - 1}`}.secret`] =
+        `Enter the ${hop.auth === 'key' ? 'passphrase' : 'password'} again. It was saved for another host, port or login.`
+  if (parsed.success && Object.keys(errors).length === 0) return { draft: parsed.data }
+  for (const issue of parsed.error?.issues ?? [])
     errors[fieldOf(form.kind, issue.path.map(String))] ??= issue.message
   return { errors }
 }
+
+const losesSecret = ({ savedFor, ...hop }: HopForm): boolean =>
+  savedFor !== undefined &&
+  hop.secret === '' &&
+  (hop.auth === 'key' || hop.auth === 'password') &&
+  isSameMethod(hop, savedFor) &&
+  !isSameLogin(hop, savedFor)
 
 /** Maps an error path such as `endpoint.jump.0.host` to a form field. */
 export function fieldOf(kind: ConnectionForm['kind'], path: readonly string[]): string {
@@ -248,7 +286,7 @@ function hopOf(hop: HopForm, previous: readonly PinnedHop[]): Readonly<Record<st
     port,
     user: hop.user,
     auth: authOf(hop),
-    ...(pinned === undefined || pinned === null ? {} : { hostKey: pinned }),
+    ...(pinned && hop.hostKey !== '' && { hostKey: hop.hostKey ?? pinned }),
   }
 }
 
@@ -270,18 +308,13 @@ function authOf(hop: HopForm): unknown {
 /** Parses a port number strictly. Returns NaN for input such as `22x`, `1e3` or an empty string. */
 const portOf = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
 
-function hopForm(hop: {
-  readonly host: string
-  readonly port: number
-  readonly user: string
-  readonly auth: { readonly kind: AuthKind; readonly path?: string }
-}): HopForm {
-  return {
-    ...emptyHop(),
-    host: hop.host,
-    port: String(hop.port),
-    user: hop.user,
-    auth: hop.auth.kind,
-    keyPath: hop.auth.path ?? '',
+function hopForm({ host, port, user, auth, hostKey }: SshHop, hasSecret: boolean): HopForm {
+  const login = {
+    host,
+    port: String(port),
+    user,
+    auth: auth.kind,
+    keyPath: auth.kind === 'key' ? auth.path : '',
   }
+  return { ...emptyHop(), ...login, ...(hasSecret && { savedFor: login }), ...(hostKey && { hostKey }) }
 }

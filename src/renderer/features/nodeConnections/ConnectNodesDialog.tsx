@@ -75,7 +75,6 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
               onChange={setShared}
               errors={errors[SHARED_FORM_KEY] ?? {}}
               path="target"
-              secretKnown={false}
               withHost={false}
             />
           </fieldset>
@@ -159,7 +158,6 @@ function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
             onChange={(hop) => nodes.setNodeLogin(nodeId, hop)}
             errors={nodes.errors[nodeId] ?? {}}
             path="target"
-            secretKnown={link.own !== null}
           />
         </div>
       )}

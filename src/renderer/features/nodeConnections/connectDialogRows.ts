@@ -89,7 +89,10 @@ function toErrorStatus(error: AppErrorData): LabeledStatus {
   const { code } = error
   if (needsUserInput(error)) return { status: 'warn', word: 'Input required' }
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'Host key not confirmed' }
-  if (code === 'nodeLink.none') return { status: 'warn', word: 'No credentials' }
+  if (code === 'ssh.secretNeeded') return { status: 'warn', word: 'Password required' }
+  if (code === 'ssh.passphraseNeeded') return { status: 'warn', word: 'Passphrase required' }
+  if (['nodeLink.none', 'ssh.agentMissing', 'ssh.keyUnreadable', 'ssh.keyUnsupported'].includes(code))
+    return { status: 'warn', word: 'No credentials' }
   if (authErrorCodes.has(code)) return { status: 'warn', word: 'Login refused' }
   if (code.startsWith('docker.')) return { status: 'bad', word: 'Docker is not responding' }
   if (code.startsWith('ssh.hostKey')) return { status: 'bad', word: 'Host key changed' }
@@ -112,9 +115,15 @@ export function getDefaultCredentials(connection: Connection | null): HopForm {
 }
 
 /** Returns the node's saved SSH settings. If there are none, returns `defaults` with the node's address. */
-export function getInitialCredentials({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
-  const savedForm = own === null ? null : toConnectionForm({ name: '', readOnly: false, endpoint: own })
-  return savedForm?.kind === 'ssh' ? savedForm.target : { ...defaults, host: address }
+export function getInitialCredentials(
+  { link: { own, savedSecrets }, address }: ConnectRow,
+  defaults: HopForm,
+): HopForm {
+  const savedForm =
+    own === null ? null : toConnectionForm({ name: '', readOnly: false, endpoint: own, savedSecrets })
+  return savedForm?.kind === 'ssh'
+    ? { ...savedForm.target, hostKey: undefined }
+    : { ...defaults, host: address }
 }
 
 export function parseCredentials(

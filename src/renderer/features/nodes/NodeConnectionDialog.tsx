@@ -2,7 +2,7 @@
 // that node.
 import { Modal, SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import type { Connection, Endpoint, ConnectionDraft } from '../../../shared/model/connection.ts'
+import type { Connection, ConnectionDraft } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -34,7 +34,7 @@ export function NodeConnectionDialog({ connectionId, node, link, onClose }: Node
   const app = useQuery(appInfoQuery(client))
   const { list } = useConnections()
   const connection = list?.find((each) => each.connection.id === connectionId)?.connection ?? null
-  const form = useEndpointForm(initialForm(link.own, connection, node), (values) =>
+  const form = useEndpointForm(initialForm(link, connection, node), (values) =>
     validateConnectionForm({ ...values, name: node.hostname }, link.own ?? undefined),
   )
   const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
@@ -70,7 +70,7 @@ export function NodeConnectionDialog({ connectionId, node, link, onClose }: Node
         note={form.hasSecret && describeSecretStorage(app.data?.secrets ?? null)}
       >
         <SegmentedControl aria-label="Connection type" {...form.field('kind')} data={ENDPOINT_KINDS} />
-        <EndpointFields {...form.endpointProps} secretKnown={link.own !== null} autoFocus />
+        <EndpointFields {...form.endpointProps} autoFocus />
         {form.isPending && <NodeAuthPrompt connectionId={connectionId} link={link} />}
       </DialogForm>
     </Modal>
@@ -82,16 +82,16 @@ export function NodeConnectionDialog({ connectionId, node, link, onClose }: Node
  * SSH settings and the node's address.
  */
 function initialForm(
-  custom: Endpoint | null,
+  { own, savedSecrets }: NodeConnectionInfo,
   connection: Connection | null,
   node: SwarmNode,
 ): ConnectionForm {
   const base = { name: node.hostname, readOnly: false }
-  if (custom !== null) return toConnectionForm({ ...base, endpoint: custom })
+  if (own !== null) return toConnectionForm({ ...base, endpoint: own, savedSecrets })
   const form =
     connection?.endpoint.kind === 'ssh'
       ? toConnectionForm({ ...base, endpoint: connection.endpoint })
       : emptyForm()
   const host = node.address === '0.0.0.0' ? '' : node.address
-  return { ...form, kind: 'ssh', target: { ...form.target, host } }
+  return { ...form, kind: 'ssh', target: { ...form.target, host, hostKey: undefined } }
 }

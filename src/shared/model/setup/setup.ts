@@ -65,6 +65,8 @@ export const setup = z.object({
   choices: setupChoices.transform(withoutMachineSecrets),
   /** Servers whose password or passphrase is missing. */
   secretsMissing: z.array(z.string()),
+  /** The hops that have a saved secret, by server ID. The key of the shared login is empty. */
+  savedSecrets: z.record(z.string(), z.array(z.number().int())).optional(),
   checks: z.array(machineCheck),
   reach: z.array(reachProbe),
   /**

@@ -157,7 +157,8 @@ export class EngineConnection {
       const link = await openEngineTransport(this.#endpoint, this.#secrets, this.#deps, {
         signal: attempt.signal,
         onStep: (step, wait) => attempt.signal.aborted || this.#reportStep(step, wait !== undefined),
-        ask: (question) => this.#promptUser(question, attempt.signal),
+        // A command has no page that could answer.
+        ask: this.#deps.isOneShot ? null : (question) => this.#promptUser(question, attempt.signal),
       })
       if (attempt.signal.aborted) link.close()
       else this.#handleConnected(link)

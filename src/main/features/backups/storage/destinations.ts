@@ -16,7 +16,8 @@ import { RecentRefusal } from '../../../core/hosts/recentRefusal.ts'
 import { expandPath } from '../../../core/platform/paths.ts'
 import {
   splitEndpoint,
-  findStaleSecretHops,
+  fillMissingSecrets,
+  listSavedHops,
   type EndpointSecrets,
 } from '../../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
@@ -230,19 +231,18 @@ export class Destinations {
         return { place, credentials: { hops: [key] } }
       }
       case 'ssh': {
-        const { endpoint, hops, sudo } = splitEndpoint(place.endpoint)
-        const changedHops =
-          previousLocation?.kind === 'ssh' ? findStaleSecretHops(endpoint, previousLocation.endpoint) : null
-        const storedHopSecret = (hop: number): string | null =>
-          changedHops === null || changedHops.includes(hop) ? null : (stored?.hops[hop] ?? null)
-        return {
-          place: { ...place, endpoint },
-          credentials: { hops: hops.map((secret, hop) => secret ?? storedHopSecret(hop)), sudo },
-        }
+        const { endpoint, ...entered } = splitEndpoint(place.endpoint)
+        const saved =
+          previousLocation?.kind === 'ssh' && stored ? [{ ...previousLocation, secrets: stored }] : []
+        return { place: { ...place, endpoint }, credentials: fillMissingSecrets(endpoint, entered, saved) }
       }
       default:
         return assertNever(place)
     }
+  }
+
+  listSavedSecrets({ name, place }: BackupDestination): number[] {
+    return listSavedHops(this.#loadSecrets(name, place))
   }
 
   #loadSecrets(name: string, place: BackupLocation): EndpointSecrets {

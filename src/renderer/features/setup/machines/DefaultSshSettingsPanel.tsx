@@ -1,5 +1,5 @@
-// Edits the default SSH settings for all servers in a setup, and saves them as the user types. Passwords are
-// sent separately and then cleared from the form.
+// Edits the default SSH settings for all servers in a setup, and saves them as the user types. A password stays
+// in its field and is sent again after each edit, because a saved password is deleted if its login changes.
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { sharedLogin, type SharedLogin } from '../../../../shared/model/setup/setup.ts'
@@ -23,15 +23,18 @@ import {
 import { describeSecretStorage } from '../../connections/secretStorageNote.ts'
 import { CollapsiblePanel } from '../CollapsiblePanel.tsx'
 import { useSetup } from '../setupContext.ts'
+import { withSecrets } from './addMachines.ts'
 import classes from '../Setup.module.css'
 
-export function DefaultSshSettingsPanel() {
+/** @param onSecrets receives the typed password or passphrase of each hop */
+export function DefaultSshSettingsPanel({ onSecrets }: { readonly onSecrets: (secrets: string[]) => void }) {
   const { setup, change, waitForSave } = useSetup()
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
   const { shared, machines } = setup.choices
+  const saved = toSharedLoginForm(shared, setup.savedSecrets?.[''])
   const form = useFormState({
-    initial: toSharedLoginForm(shared),
+    initial: saved,
     validate: (each) => parseSharedLoginForm(each, shared),
   })
   const { values, errors } = form
@@ -41,34 +44,25 @@ export function DefaultSshSettingsPanel() {
     setUser(shared.user)
     if (values.login.user.trim() !== shared.user) form.set({ login: { ...values.login, user: shared.user } })
   }
-  const [isSaved, setSaved] = useState(false)
   const sharedLoginMachines = machines.filter((each) => each.way.kind === 'shared')
   const missingCount = sharedLoginMachines.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [values.login, ...values.jump]
-  // The API never returns secrets, so infer that the shared password is saved if no server reports it
-  // missing. This does not work for a key passphrase, whose absence is noticed only when the key is used.
-  const isSecretSaved =
-    isSaved ||
-    (sharedLoginMachines.length > 0 && missingCount === 0 && hops.some((hop) => hop.auth === 'password'))
   const hasSecret = hops.some((hop) => hop.auth === 'key' || hop.auth === 'password')
 
   const edit = (changes: Partial<SharedLoginForm>) => {
     form.set(changes)
-    const { data } = parseSharedLoginForm({ ...values, ...changes }, shared)
+    const edited = { ...values, ...changes }
+    const { data } = parseSharedLoginForm(edited, shared)
+    // The hops of an invalid form may differ from the saved hops.
+    onSecrets(data === undefined ? [] : [edited.login, ...edited.jump].map(({ secret }) => secret))
     if (data !== undefined && JSON.stringify(data) !== JSON.stringify(shared)) change({ shared: data })
   }
   /** Sends the passwords when the user presses Enter or leaves a field, so that partial input is not sent. */
   const submitSecrets = () => {
-    const secrets = getEnteredSecrets(values)
-    if (secrets.length === 0 || !form.isValid) return
-    form.set(clearSecrets(values))
-    form.submit(async () => {
-      await waitForSave()
-      for (const { hop, secret } of secrets) {
-        await client.setup.provideSecret({ id: setup.id, machineId: null, hop, secret })
-      }
-      setSaved(true)
-    })
+    const secrets = hops.map(({ secret }) => secret)
+    if (!secrets.some(Boolean) || !form.isValid) return
+    change(({ choices }) => ({ shared: withSecrets(choices.shared, secrets) }))
+    form.submit(waitForSave)
   }
   return (
     <CollapsiblePanel
@@ -87,18 +81,16 @@ export function DefaultSshSettingsPanel() {
         noValidate
       >
         <SshHostFields
-          hop={values.login}
+          hop={{ ...values.login, savedFor: saved.login.savedFor }}
           onChange={(login) => edit({ login })}
           errors={errors}
           path="target"
-          secretKnown={isSecretSaved}
           withHost={false}
         />
         <JumpHostFields
-          jump={values.jump}
+          jump={values.jump.map((hop, index) => ({ ...hop, savedFor: saved.jump[index]?.savedFor }))}
           onChange={(jump) => edit({ jump })}
           errors={errors}
-          secretKnown={isSecretSaved}
         />
         {hasSecret && (
           <div role="status" className={typography.note}>
@@ -145,10 +137,11 @@ interface SharedLoginForm {
 /** The shared SSH settings have no host. This placeholder satisfies the endpoint form, which requires a host. */
 const placeholderHost = 'machine'
 
-function toSharedLoginForm(shared: SharedLogin): SharedLoginForm {
+function toSharedLoginForm(shared: SharedLogin, savedSecrets: number[] | undefined): SharedLoginForm {
   const { target, jump } = toConnectionForm({
     name: '',
     readOnly: false,
+    savedSecrets,
     endpoint: { kind: 'ssh', host: placeholderHost, ...shared, socket: '/var/run/docker.sock' },
   })
   return { login: target, jump }
@@ -159,7 +152,7 @@ function parseSharedLoginForm(
   { login, jump }: SharedLoginForm,
   current: SharedLogin,
 ): Validated<SharedLogin> {
-  const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
+  const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '', savedFor: undefined })
   const result = validateConnectionForm(
     {
       ...emptyForm(),
@@ -177,17 +170,3 @@ function parseSharedLoginForm(
     errors: { [fieldOf('ssh', ['endpoint', ...(issue?.path.map(String) ?? [])])]: issue?.message ?? '' },
   }
 }
-
-/**
- * Returns the passwords and passphrases that the user entered for each SSH hop. The server is hop 0. Jump hosts
- * are numbered from 1.
- */
-const getEnteredSecrets = ({ login, jump }: SharedLoginForm) =>
-  [login, ...jump].flatMap(({ secret, auth }, hop) =>
-    secret !== '' && (auth === 'password' || auth === 'key') ? [{ hop, secret }] : [],
-  )
-
-const clearSecrets = ({ login, jump }: SharedLoginForm): SharedLoginForm => ({
-  login: { ...login, secret: '' },
-  jump: jump.map((hop) => ({ ...hop, secret: '' })),
-})

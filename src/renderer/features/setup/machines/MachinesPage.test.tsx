@@ -94,16 +94,26 @@ it('sets a custom login for one server and removes another', async () => {
   expect(await accessibilityFindings()).toEqual([])
 })
 
-it('sends the shared password separately from the other settings', async () => {
-  const page = renderSetup(draft(), 'machines', { ...answers, 'setup.provideSecret': () => undefined })
-  await userEvent.click(await screen.findByRole('button', { name: /^Login deploy/ }))
+it('sends the typed password with the user of the addresses, and to no other login', async () => {
+  const page = renderSetup(draft(), 'machines', { ...answers, 'connections.configuredUsers': () => ({}) })
+  await userEvent.type(
+    await screen.findByRole('textbox', { name: 'Addresses' }),
+    'ops@a{Enter}ssh -J gate ops@b',
+  )
+  await userEvent.click(screen.getByRole('button', { name: /^Login deploy/ }))
   await userEvent.click(screen.getByRole('combobox', { name: 'Log in with' }))
   await userEvent.click(await screen.findByRole('option', { name: 'Password' }))
-  await userEvent.type(screen.getByLabelText('Password'), 'pass word{Enter}')
-  await waitFor(() =>
-    expect(page.inputsOf('setup.provideSecret')).toEqual([
-      { id: 's1', machineId: null, hop: 0, secret: 'pass word' },
-    ]),
-  )
-  expect(JSON.stringify(page.inputsOf('setup.change'))).not.toContain('pass word')
+  await userEvent.type(screen.getByLabelText('Password'), 'pass word')
+  await userEvent.click(screen.getByRole('button', { name: 'Check 2 servers' }))
+  await waitFor(() => expect(page.path()).toBe('/setup/s1/check'))
+  const auth = { kind: 'password', password: 'pass word' }
+  expect(page.inputsOf('setup.change').at(-1)).toMatchObject({
+    choices: {
+      shared: { user: 'ops', auth },
+      machines: [
+        { way: { kind: 'shared' } },
+        { way: { endpoint: { auth, jump: [{ auth: { password: null } }] } } },
+      ],
+    },
+  })
 })

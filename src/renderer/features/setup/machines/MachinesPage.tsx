@@ -1,7 +1,7 @@
 // The first page of the setup wizard. The user enters or selects servers and provides their SSH credentials.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
-import { type FormEvent, type KeyboardEvent, useCallback, useMemo, useState } from 'react'
+import { type FormEvent, type KeyboardEvent, useCallback, useMemo, useRef, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -16,7 +16,7 @@ import { type InputProblem, type ParsedHost, parseHosts } from '../parseHosts.ts
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
-import { addHosts, withConfiguredUsers, withoutMachine } from './addMachines.ts'
+import { addHosts, withConfiguredUsers, withoutMachine, withSecrets } from './addMachines.ts'
 import { DiscoveredMachines } from './DiscoveredMachines.tsx'
 import { SshSettingsDialog } from './SshSettingsDialog.tsx'
 import { SwarmNameInput } from '../SwarmNameInput.tsx'
@@ -27,6 +27,7 @@ export function MachinesPage() {
   const { setup, waitForSave } = useSetup()
   const navigate = useNavigate()
   const saveHosts = useAddHosts()
+  const typedSecrets = useRef<readonly string[]>([])
   const form = useFormState({ initial: { hostInput: loadHostInput(setup.id) } })
   const { hostInput } = form.values
   const { machines, shared } = setup.choices
@@ -50,7 +51,7 @@ export function MachinesPage() {
     const [firstError] = errors
     if (firstError !== undefined) return form.setErrors({ hostInput: firstError.reason })
     form.submit(async () => {
-      if (hosts.length > 0) await saveHosts(hosts)
+      if (hosts.length > 0) await saveHosts(hosts, typedSecrets.current)
       await waitForSave()
       updateInput('')
       await navigate(address.setup(setup.id, 'check'))
@@ -119,7 +120,7 @@ export function MachinesPage() {
             </form>
             <MachineList />
           </Panel>
-          <DefaultSshSettingsPanel />
+          <DefaultSshSettingsPanel onSecrets={(secrets) => (typedSecrets.current = secrets)} />
         </div>
         <div className={classes.column}>
           <DiscoveredMachines />
@@ -207,14 +208,18 @@ function MachineList() {
  * Returns a function that adds servers to the setup wizard. If an address has no username, the function looks
  * it up in ~/.ssh/config. If that file cannot be read, the function rejects and adds no servers.
  */
-function useAddHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
+function useAddHosts(): (hosts: readonly ParsedHost[], secrets: readonly string[]) => Promise<void> {
   const { change } = useSetup()
   const client = useClient()
   return useCallback(
-    async (hosts) => {
+    async (hosts, secrets) => {
       const names = hosts.flatMap((each) => [each, ...each.jump]).map(({ host }) => host)
       const users = await client.connections.configuredUsers({ hosts: [...new Set(names)] })
-      change((setup) => addHosts(setup.choices, withConfiguredUsers(hosts, users)).choices)
+      // The addresses can change the shared user, which deletes the saved secrets.
+      change(({ choices }) => {
+        const shared = withSecrets(choices.shared, secrets)
+        return addHosts({ ...choices, shared }, withConfiguredUsers(hosts, users)).choices
+      })
     },
     [client, change],
   )

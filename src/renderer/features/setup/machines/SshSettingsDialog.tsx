@@ -23,7 +23,12 @@ export function SshSettingsDialog({ machine, onClose }: LoginDialogProps) {
   const { machines, shared } = setup.choices
   const endpoint = machineEndpoint(machine, shared)
   const form = useEndpointForm(
-    toConnectionForm({ name: machineHost(machine), readOnly: false, endpoint }),
+    toConnectionForm({
+      name: machineHost(machine),
+      readOnly: false,
+      endpoint,
+      savedSecrets: setup.savedSecrets?.[machine.id],
+    }),
     (values) => validateConnectionForm(values, endpoint),
   )
   const name = names.get(machine.id) ?? machineHost(machine)
@@ -61,11 +66,7 @@ export function SshSettingsDialog({ machine, onClose }: LoginDialogProps) {
           )
         }
       >
-        <EndpointFields
-          {...form.endpointProps}
-          secretKnown={!setup.secretsMissing.includes(machine.id)}
-          autoFocus
-        />
+        <EndpointFields {...form.endpointProps} autoFocus />
       </DialogForm>
     </Modal>
   )

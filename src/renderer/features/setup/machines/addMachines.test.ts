@@ -24,6 +24,11 @@ describe('manually entered servers', () => {
     ])
   })
 
+  it('do not get the shared password if they have another user', () => {
+    const shared = { ...emptyChoices.shared, auth: { kind: 'password', password: 'typed' } } as const
+    expect(JSON.stringify(routes({ ...emptyChoices, shared }, 'fra-1\nother@fra-2'))).not.toContain('typed')
+  })
+
   it('set the shared user if they are added first and all specify the same user', () => {
     const { choices, added } = addHosts(emptyChoices, parseHosts('root@fra-1, root@fra-2').hosts)
     expect(choices.shared.user).toBe('root')

@@ -1,5 +1,10 @@
 // Adds, updates and removes the servers in a setup. Servers that are already listed are not added again.
-import type { DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
+import {
+  withSecret,
+  type DiscoveredEndpoint,
+  type SshAuth,
+  type SshEndpoint,
+} from '../../../../shared/model/connection.ts'
 import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup/setup.ts'
 import { routeForEndpoint } from '../../../../shared/model/setup/setupChoices.ts'
 import type { ParsedHop } from '../../../../shared/text/sshAddress.ts'
@@ -67,6 +72,13 @@ export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): A
   )
 }
 
+/** @param secrets the typed secret of each hop, which may be empty */
+export const withSecrets = (shared: SharedLogin, [secret, ...others]: readonly string[]): SharedLogin => ({
+  ...shared,
+  auth: withSecret(shared.auth, secret || null),
+  jump: shared.jump.map((hop, index) => ({ ...hop, auth: withSecret(hop.auth, others[index] || null) })),
+})
+
 function toRoute(host: ParsedHost, shared: SharedLogin): Route {
   const isShared =
     (host.user === null || host.user === shared.user) && host.keyPath === null && host.jump.length === 0
@@ -75,13 +87,13 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
     return { kind: 'shared', host: host.host, ...port }
   }
   const user = host.user ?? shared.user
-  const authOf = (path: string | null = null): SharedLogin['auth'] =>
-    path === null ? shared.auth : { kind: 'key', path, passphrase: null }
+  const authOf = (path: string | null, auth = withSecret(shared.auth, null)): SshAuth =>
+    path === null ? auth : { kind: 'key', path, passphrase: null }
   const hop = (each: ParsedHost['jump'][number]) => ({
     host: each.host,
     port: each.port ?? 22,
     user: each.user ?? user,
-    auth: authOf(each.keyPath),
+    auth: authOf(each.keyPath ?? null),
   })
   return {
     kind: 'own',
@@ -90,7 +102,8 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
       host: host.host,
       port: host.port ?? shared.port,
       user,
-      auth: authOf(host.keyPath),
+      // The shared password is only for servers with the shared user, and not for their jump hosts.
+      auth: user === shared.user ? authOf(host.keyPath, shared.auth) : authOf(host.keyPath),
       jump: host.jump.length === 0 ? shared.jump : host.jump.map(hop),
       socket: '/var/run/docker.sock',
     },
