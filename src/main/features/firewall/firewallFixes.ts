@@ -1,5 +1,6 @@
 // Builds firewall fixes for blocked routes.
 import type { Remedy } from '../../../shared/model/setup/machineCheck.ts'
+import { joinNames } from '../../../shared/text/strings.ts'
 import { getPersistCommands } from './persistRules.ts'
 import { getOpenPortCommands, type PortOpening } from './openPort.ts'
 import type { FirewallRules } from './readRules.ts'
@@ -18,7 +19,7 @@ export interface BlockedRoute extends PeerTraffic {
   readonly at: { readonly id: string; readonly name: string; readonly address: string }
   readonly direction: 'in' | 'out'
   readonly drop: DropRuleMatch
-  readonly rules: Pick<FirewallRules, 'os' | 'hasUfw' | 'bootFiles'>
+  readonly rules: Pick<FirewallRules, 'os' | 'hasUfw' | 'bootFiles' | 'sections'>
 }
 
 /** Builds one fix for each combination of node, direction and port. Each fix covers all blocked peers. */
@@ -69,6 +70,10 @@ export function buildServerFix(
   )
   return {
     ...fix,
+    ...(fix.warning && {
+      label: `${fix.label}, and replace its deny rule`,
+      note: `${fix.warning} ${fix.note}`,
+    }),
     commands: [
       ...fix.commands,
       // The swarm works without this command. A later step of the setup verifies it, and warns if it failed.
@@ -79,17 +84,19 @@ export function buildServerFix(
 }
 
 function buildFix(
-  { at }: BlockedRoute,
+  { at, rules }: BlockedRoute,
   names: Pick<Remedy, 'id' | 'label'>,
   openings: readonly PortOpening[],
   describeUndo: (commands: readonly string[]) => string,
 ): Remedy {
-  const { commands, undo } = getOpenPortCommands(openings)
+  const { commands, undo, replaced } = getOpenPortCommands(openings, rules.sections.get('ufwRules'))
+  const denied = joinNames(replaced.map((rule) => `“${rule}”`))
   return {
     ...names,
     machineId: at.id,
     commands: [...commands],
     note: `Applies only to ${[...new Set(openings.map(({ peer }) => peer))].join(', ')}. ${describeUndo(undo)}`,
     runnable: true,
+    ...(denied && { warning: `This replaces ${denied} in ufw with an allow rule.` }),
   }
 }

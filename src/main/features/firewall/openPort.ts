@@ -1,4 +1,5 @@
 // Builds the commands that open a port to a peer, for each supported firewall tool.
+import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
 import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'
@@ -18,22 +19,46 @@ export interface FirewallCommands {
   /** Must be run as root. */
   readonly commands: readonly string[]
   readonly undo: readonly string[]
+  /** The user's ufw rules that the commands delete. */
+  readonly replaced: readonly string[]
 }
 
-export function getOpenPortCommands(openings: readonly PortOpening[]): FirewallCommands {
+/**
+ * @param ufwRules the output of `ufw show added`. Pass it only for a fix that the user reviews, because a deny rule
+ * with the same match is then deleted.
+ */
+export function getOpenPortCommands(openings: readonly PortOpening[], ufwRules = ''): FirewallCommands {
   // Each ufw command is slow, so one rule covers all ports of a protocol.
   const groups = Map.groupBy(openings, ({ place, direction, peer, proto, port }) =>
     JSON.stringify([place, direction, peer, proto, place.tool === 'ufw' ? 0 : port]),
   )
-  const all = [...groups.values()].flatMap((group) =>
-    group[0] === undefined
-      ? []
-      : [buildCommands(group[0], [...new Set(group.map(({ port }) => port))].join())],
-  )
-  return {
-    commands: [...new Set(all.map(([command]) => command))],
-    undo: [...new Set(all.flatMap(([, ...undo]) => undo))],
-  }
+  const all = [...groups.values()].flatMap(([first, ...others]): FirewallCommands[] => {
+    if (first === undefined) return []
+    const ports = [...new Set([first, ...others].map(({ port }) => port))]
+    const [command, ...undo] = buildCommands(first, ports.join())
+    const same = first.place.tool === 'ufw' ? findUfwRule(ufwRules, first, ports) : undefined
+    if (same === undefined) return [{ commands: [command], undo, replaced: [] }]
+    // ufw skips a new rule if any rule has the same match, whatever its action or position.
+    const { rule, isDenied, comment } = same
+    const restore = `ufw prepend ${rule}${comment ? ` ${shellLine(['comment', comment])}` : ''}`
+    const commands = [`ufw delete ${rule}`, isDenied ? command : restore]
+    return [{ commands, undo: isDenied ? [...undo, restore] : undo, replaced: isDenied ? [rule] : [] }]
+  })
+  const merge = (field: keyof FirewallCommands) => [...new Set(all.flatMap((each) => each[field]))]
+  return { commands: merge('commands'), undo: merge('undo'), replaced: merge('replaced') }
+}
+
+function findUfwRule(ufwRules: string, { direction, peer, proto }: PortOpening, ports: readonly number[]) {
+  const port = proto === 'esp' ? '' : ` port ${ports.toSorted((a, b) => a - b).join()}`
+  const route = direction === 'in' ? `from ${peer}${port && ' to any'}` : `out to ${peer}`
+  const lines = ufwRules.matchAll(/^ufw ((allow|limit|deny|reject) (.+?))(?: comment '(.*)')?$/gm)
+  const [, rule, action, , comment] =
+    [...lines].find(
+      ([, , , match]) => match?.replace(/log(-all)? /, '') === `${route}${port} proto ${proto}`,
+    ) ?? []
+  return rule === undefined
+    ? undefined
+    : { rule, comment, isDenied: action === 'deny' || action === 'reject' }
 }
 
 /** For a user to run on a server. The rules are tagged, so Swarmdeck deletes them when it removes a node. */

@@ -18,6 +18,8 @@ export const remedy = z.object({
   commands: z.array(z.string()),
   /** What the fix changes and how to undo it. */
   note: z.string(),
+  /** Set if the fix changes something that the user has set up. */
+  warning: z.string().optional(),
   /** True if data may be lost permanently. The user must type the server's name to confirm. */
   destructive: z.boolean().optional(),
   /** False if the fix must be applied manually. The commands are then only a suggestion. */
@@ -39,6 +41,7 @@ export const finding = z.object({
   about: z.enum([
     'ssh',
     'hostKey',
+    'forwarding',
     'system',
     'root',
     'docker',

@@ -49,7 +49,10 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
     return {
       title: `${remedy.label}?`,
       intro: `The firewall on ${name} will allow this traffic between the nodes${action.lasting || remedy.keep === undefined ? '' : ` until ${name} restarts`}.`,
-      consequences: [consequence('ok', remedy.note)],
+      consequences: [
+        ...(remedy.warning ? [consequence('warn', remedy.warning)] : []),
+        consequence('ok', remedy.note),
+      ],
       commands: [...commands],
       confirm: remedy.label,
       destructive: false,

@@ -149,6 +149,11 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
     <>
       <h3>Commands to run on {name}</h3>
       <CommandLine label="Commands" commands={commands.map(withSudo)} />
+      {remedy.warning !== undefined && (
+        <StatusLabel status="warn" wrap>
+          {remedy.warning}
+        </StatusLabel>
+      )}
       {keep !== undefined && keep.length > 0 && (
         <Checkbox
           label="Keep the port open after a restart"
