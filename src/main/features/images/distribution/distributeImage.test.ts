@@ -1,6 +1,12 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { AppError } from '../../../../shared/errors.ts'
 import { pushToRegistry } from './distributeImage.ts'
+import { summarizeError } from './imageDelivery.ts'
+
+it('names the setting if a node refuses SSH forwarding', () => {
+  expect(summarizeError(new AppError('ssh.forwardRefused', 'Refused.'))).toContain('AllowTcpForwarding yes')
+})
 
 it('retries the push if the registry’s garbage collection deletes layers in the meantime', async () => {
   const responses = [

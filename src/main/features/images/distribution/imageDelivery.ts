@@ -304,6 +304,8 @@ export function summarizeError(error: unknown): string {
   if (DISK_FULL_PATTERN.test(error.message)) return 'its disk is full'
   if (error.code.startsWith('ssh.hostKey')) return 'its host key is not trusted yet'
   if (/^ssh\.(?:auth|secret|passphrase)/.test(error.code)) return 'its credentials are missing'
+  if (error.code === 'ssh.forwardRefused')
+    return 'it does not allow SSH forwarding, so set “AllowTcpForwarding yes” in its sshd_config, or use a registry'
   if (/^(?:ssh|link|nodeLink)\./.test(error.code)) return 'it cannot be reached'
   return error.message.replace(/^The image \S+ could not be pulled: /, '').replace(/\.$/, '')
 }

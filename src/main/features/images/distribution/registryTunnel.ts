@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { formatTimeout } from '../../../core/jobs/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
+import { isPortInUse } from '../../../core/hosts/reverseForwarding.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { type ImageRegistry } from '../../../core/store/imageRegistry.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
@@ -62,8 +63,9 @@ async function openTunnelPort(
       // SSH reports the same error for a busy port and for disabled forwarding. Conclude that forwarding is
       // disabled only if the port is free after two failures in a row. After just one, a busy port may have
       // been released before the check.
-      refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
-      if (refusals === 2) throw error
+      refusals = (await isPortInUse(host, TUNNEL_PORT, signal)) ? 0 : refusals + 1
+      if (refusals === 2)
+        throw new AppError(error.code, `${host.address} does not allow SSH forwarding.`, { cause: error })
       return undefined
     }
   }
@@ -85,14 +87,4 @@ async function openTunnelPort(
       hint: 'Swarmdeck sends images through this port. Wait for any other image transfer to finish, or stop the program that uses the port.',
     },
   )
-}
-
-async function isPortInUse(host: Host, signal: AbortSignal): Promise<boolean> {
-  try {
-    const socket = await host.connect?.('127.0.0.1', TUNNEL_PORT, signal)
-    socket?.destroy()
-    return socket !== undefined
-  } catch {
-    return false
-  }
 }

@@ -13,6 +13,7 @@ export interface Inspection {
   readonly engine: EngineStatus
   /** The swarm ports that the firewall leaves open to every address. Undefined if the rules could not be read. */
   readonly openPorts?: readonly string[] | undefined
+  readonly refusesForwarding?: boolean
 }
 
 export type FindingTopic = Finding['about']

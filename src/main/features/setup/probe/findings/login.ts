@@ -44,7 +44,16 @@ export function loginFindings(inspection: Inspection): Finding[] {
   const { facts } = inspection.reading
   // Only SSH connections have a host key.
   const key = inspection.address.includes('@') ? [passed('hostKey', 'The host key is known')] : []
-  return [passed('ssh', `Logged in as ${facts.login}`), ...key]
+  const forwarding = warning(
+    'forwarding',
+    'The server does not allow SSH forwarding',
+    'Built images can reach or leave it only through a registry. Set “AllowTcpForwarding yes” in its sshd_config, and reload sshd.',
+  )
+  return [
+    passed('ssh', `Logged in as ${facts.login}`),
+    ...key,
+    ...(inspection.refusesForwarding ? [forwarding] : []),
+  ]
 }
 
 /** The `uname -m` values that Docker Engine supports. */

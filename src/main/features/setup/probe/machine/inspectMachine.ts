@@ -1,4 +1,5 @@
 // Collects a server's details over a single connection, and runs the checks that involve only that server.
+import { TUNNEL_PORT } from '../../../../../shared/apps/localImages.ts'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup/setup.ts'
 import { withTimeout } from '../../../../../shared/util/withTimeout.ts'
@@ -7,6 +8,7 @@ import type { Host, Shell } from '../../../../core/hosts/host.ts'
 import { measureClockOffset } from '../../../../core/hosts/clockOffset.ts'
 import { containerdRootFunction } from '../../../../core/hosts/dockerDisks.ts'
 import { lxcCheckScript } from '../../../../core/hosts/lxcCheck.ts'
+import { refusesForwarding } from '../../../../core/hosts/reverseForwarding.ts'
 import { classifySudoError } from '../../../../core/ssh/sudoOutput.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
 import { remoteAccessScript } from '../../../../core/hosts/insecureAccessCheck.ts'
@@ -59,6 +61,7 @@ export async function inspectMachine(
       reading,
       engine,
       openPorts: ports?.open,
+      refusesForwarding: await refusesForwarding(host, TUNNEL_PORT, deadline),
     }
     const facts =
       engine.kind === 'fails' ? reading.facts : await withDockerSubnets(reading.facts, host, deadline)

@@ -30,6 +30,11 @@ const sudoersCommands = (login: string): string[] => [
 ]
 
 describe('server findings', () => {
+  it('warns about a server without SSH forwarding', () => {
+    const inspection = { ...loadInspection('debianSid', respondingEngine()), refusesForwarding: true }
+    expect(findingFor(inspection, 'forwarding').severity).toBe('warning')
+  })
+
   it('reports one finding per topic, with a reason only for problems', () => {
     const inspection = loadInspection('debianSid', respondingEngine())
     const found = findingsOf(inspection)
