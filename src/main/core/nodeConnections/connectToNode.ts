@@ -183,6 +183,11 @@ function summarizeFailures(failures: readonly Failure[]): AppError {
     code: error.code,
     message: error.message,
   }))
-  const { code, message, hint, details } = mostInformative.error
-  return new AppError(code, message, { hint, details: { ...details, tried }, cause: mostInformative.error })
+  const { code, message, hint, fixes, details } = mostInformative.error
+  return new AppError(code, message, {
+    hint,
+    fixes,
+    details: { ...details, tried },
+    cause: mostInformative.error,
+  })
 }

@@ -1,8 +1,10 @@
+import { execSync, spawnSync } from 'node:child_process'
 import { createHmac } from 'node:crypto'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { isPosix, needs } from '../../../testing/platform/needs.ts'
 import { expectMode } from '../../../testing/platform/platformFixture.ts'
 import {
   parseHostKey,
@@ -167,6 +169,26 @@ describe('trusting a key', () => {
     expect([await verdictOf('edge-a', first), await verdictOf('edge-b', second)]).toEqual(['known', 'known'])
     expect([await verdictOf('edge-a', second), await verdictOf(null, second)]).toEqual(['changed', 'changed'])
   })
+  it.each([
+    ['edge-a', ['unknown', 'known']],
+    ['edge-b', ['known', 'unknown']],
+  ])(
+    'offers a command that removes only the changed key behind %s, and trusts no new key',
+    needs('ssh-keygen', isPosix && spawnSync('ssh-keygen', ['-?']).error === undefined),
+    async (gate, expected) => {
+      const at = { host: '10.0.0.12', port: 2222 }
+      const read = (each: string) => readHostKeyRecord({ ...at, gate: each }, deps())
+      await trustHostKey({ ...at, gate: 'edge-a', key: first.line, remember: 'app' }, deps())
+      await trustHostKey({ ...at, gate: 'edge-b', key: second.line, remember: 'app' }, deps())
+      const [fix] = getHostKeyError(ecdsa.key, await read(gate), { ...at, gate, pinned: null })?.fixes ?? []
+
+      execSync(fix?.kind === 'shell' ? fix.command : 'false', { stdio: 'ignore' })
+
+      expect((await read(gate)).verdict(ecdsa.key).kind).toBe('unknown')
+      const verdicts = [(await read('edge-a')).verdict(first.key), (await read('edge-b')).verdict(second.key)]
+      expect(verdicts.map(({ kind }) => kind)).toEqual(expected)
+    },
+  )
   it('appends to the user’s file, even if it has no trailing newline', async () => {
     mkdirSync(join(home, '.ssh'))
     writeFileSync(join(home, '.ssh', 'known_hosts'), `other ${second.line}`)

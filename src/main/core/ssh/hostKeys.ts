@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import type { ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { hostAndPort } from '../dockerEndpoints/endpoint.ts'
 import { toKnownHostsName, toJumpScopedName, parseKnownHosts, type KnownHost } from './knownHosts.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
@@ -23,7 +24,13 @@ export type HostKeyVerdict =
   | { readonly kind: 'known' }
   | { readonly kind: 'unknown' }
   /** known_hosts has a different key for this host. `places` lists the entries as `file:line`. */
-  | { readonly kind: 'changed'; readonly places: readonly string[] }
+  | {
+      readonly kind: 'changed'
+      readonly places: readonly string[]
+      readonly removeCommand: string
+      /** The entries name no jump host, so they may belong to a server with this address on another network. */
+      readonly mayBeOtherServer: boolean
+    }
   | { readonly kind: 'revoked'; readonly places: readonly string[] }
 
 /** The known_hosts entries for one host and port, read once before the handshake. */
@@ -118,8 +125,16 @@ export function buildHostKeyRecord(
       const conflicting = activeEntries.filter(
         (entry) => jumpScopedName === null || !entry.isJumpScoped || entry.matches(jumpScopedName),
       )
+      const removals = conflicting.map((entry) =>
+        shellLine(['ssh-keygen', '-R', (entry.isJumpScoped && jumpScopedName) || name, '-f', entry.file]),
+      )
       if (conflicting.length > 0)
-        return { kind: 'changed', places: conflicting.map((entry) => entry.location) }
+        return {
+          kind: 'changed',
+          places: conflicting.map((entry) => entry.location),
+          removeCommand: [...new Set(removals)].join(' && '),
+          mayBeOtherServer: gate !== null && !conflicting.some((entry) => entry.isJumpScoped),
+        }
       const isConfirmed =
         portlessEntries.some((entry) => !entry.revoked && hasSameKey(entry)) ||
         fallbackEntries.some((entry) => !entry.revoked && hasSameKey(entry) && entry.matches(name)) ||
@@ -171,11 +186,15 @@ export function getHostKeyError(
       `The host key of ${address} does not match the saved key${locations}. The server may have been reinstalled, or someone may be intercepting the connection.`,
       {
         details,
-        ...(gate === null
-          ? {}
-          : {
-              hint: `Before you remove the saved key from known_hosts, find out why it differs. Servers behind different jump hosts can share an address, so the key may belong to another server. If so, keep that line and change its host name to “${name},${toJumpScopedName(name, 'JUMP-HOST')}”. Replace JUMP-HOST with the other server’s jump host.`,
-            }),
+        hint: [
+          'Check the new fingerprint on the server. If it matches, as after a reinstall, remove the old key as the user that runs Swarmdeck, and connect again.',
+          ...(verdict.mayBeOtherServer
+            ? [
+                `If the old key belongs to another server with this address, keep its line, and change the name to “${name},${toJumpScopedName(name, 'JUMP-HOST')}” with that server’s jump host.`,
+              ]
+            : []),
+        ].join(' '),
+        fixes: [{ kind: 'shell', command: verdict.removeCommand, node: null }],
       },
     )
   if (target.pinned !== null && !matchesPin(target.pinned, key))

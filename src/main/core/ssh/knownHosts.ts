@@ -7,6 +7,7 @@ export interface KnownHost {
   readonly matches: (name: string) => boolean
   readonly keyType: string
   readonly key: string
+  readonly file: string
   readonly location: string
   /**
    * True if the entry applies only to a server behind a specific jump host. Servers behind other jump hosts
@@ -30,6 +31,7 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
         matches: names.startsWith('|1|') ? createHashMatcher(names) : createPatternMatcher(names),
         keyType,
         key,
+        file,
         location: `${file}:${index + 1}`,
         isJumpScoped: names.includes(jumpSeparator),
       },

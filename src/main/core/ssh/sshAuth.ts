@@ -70,7 +70,7 @@ export interface LoginContext {
   readonly agentWait: AgentWait
   /** The error from the system's ssh, or null if it has not been tried. */
   readonly systemSshError: AppError | null
-  readonly deps: Pick<TransportDeps, 'homeDir' | 'env' | 'platform'>
+  readonly deps: Pick<TransportDeps, 'homeDir' | 'env' | 'platform' | 'isOneShot'>
 }
 
 /**
@@ -398,7 +398,9 @@ function createLogin(
       const methods = accepts.filter((method) => method !== 'none')
       const details = { hop: context.index, accepts: [...methods] }
       const supportsPrompts = methods.includes('password') || methods.includes('keyboard-interactive')
-      const hint = systemSshMessage ?? hintFor(hop, supportsPrompts && !hasPrompted)
+      const hint =
+        systemSshMessage ??
+        (context.deps.isOneShot ? commandHint : hintFor(hop, supportsPrompts && !hasPrompted))
       if (hop.auth.kind === 'auto' && tried.length === 0 && !hasPrompted) {
         if (keyError) return keyError
         return new AppError('ssh.authFailed', `No SSH agent or key file was found for ${hopName(hop)}.`, {
@@ -420,6 +422,8 @@ function createLogin(
 }
 
 const agentName = 'the agent'
+const commandHint =
+  'Commands never prompt. Check the user name, and load a key that the server accepts with ssh-add, or set IdentityFile in ~/.ssh/config.'
 
 /** Collapses the agent's keys into one entry, such as `the agent (8 keys)`. */
 function collapseAgentKeys(tried: readonly string[]): readonly string[] {

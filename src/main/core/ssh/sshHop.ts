@@ -165,7 +165,7 @@ export function checkHostKey(hop: HopLogin, key: HostKey): AppError | KeyTypeMis
   const keyError = getHostKeyError(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
   if (!keyError) return null
   const details = { ...keyError.details, hop: hop.index }
-  const hopError = new AppError(keyError.code, keyError.message, { hint: keyError.hint, details })
+  const hopError = AppError.fromData({ ...keyError.toData(), details })
   const mayHaveOtherKey = hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
   const shouldTryOtherType = mayHaveOtherKey && hop.record.verdict(key).kind === 'unknown'
   return shouldTryOtherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
