@@ -3,7 +3,7 @@ import { validateSubnets, type SubnetInput } from './networkValidation.ts'
 
 const existing = [{ name: 'back', subnets: ['10.20.0.0/24', 'fd00:1::/64'] }]
 const problems = (...subnets: readonly SubnetInput[]) =>
-  validateSubnets(subnets, existing).map(({ field, message }) => `${field}: ${message}`)
+  validateSubnets(subnets, existing, 'overlay').map(({ field, message }) => `${field}: ${message}`)
 
 describe('the subnets of a new network', () => {
   it('are valid if they are aligned, do not overlap, and contain their gateway and range', () => {
@@ -21,6 +21,16 @@ describe('the subnets of a new network', () => {
     ])
     expect(problems({ subnet: '10.21.0.7/24' })[0]).toContain('first address of the subnet')
     expect(problems({ subnet: '10.21.0.0/33' })[0]).toContain('CIDR notation')
+  })
+
+  it.each([
+    ['10.31.0.0/32', 'bridge', 1],
+    ['10.31.0.0/30', 'bridge', 0],
+    ['10.31.0.0/30', 'overlay', 1],
+    ['10.31.0.0/29', 'overlay', 0],
+    ['fd00:2::/128', 'overlay', 1],
+  ])('need an address for a task: %s with %s has %i problems', (subnet, driver, count) => {
+    expect(validateSubnets([{ subnet }], [], driver)).toHaveLength(count)
   })
 
   it('must not overlap another network or each other', () => {

@@ -17,7 +17,13 @@ export interface NetworkProblem {
 export function validateSubnets(
   subnets: readonly SubnetInput[],
   existing: ReadonlyArray<{ readonly name: string; readonly subnets: readonly string[] }>,
+  driver: string,
 ): readonly NetworkProblem[] {
+  // An overlay network needs addresses for its gateway, each node, each service and each task.
+  const isTooSmall = (text: string): boolean => {
+    const { version = 4, prefix = 0 } = parseSubnet(text) ?? {}
+    return (version === 4 ? 32 : 128) - prefix < (driver === 'overlay' ? 3 : 1)
+  }
   return subnets.flatMap(({ subnet, gateway, ipRange }, index) => {
     const problem = (field: string, message: string): NetworkProblem => ({
       field: `subnets.${index}.${field}`,
@@ -27,6 +33,10 @@ export function validateSubnets(
       return [problem('subnet', 'Enter a subnet in CIDR notation, such as 10.20.0.0/24.')]
     if (!isNetworkAddress(subnet))
       return [problem('subnet', 'Use the first address of the subnet, such as 10.20.0.0/24.')]
+    if (isTooSmall(subnet))
+      return [
+        problem('subnet', 'This subnet has too few addresses for a task. Use a larger one, such as a /24.'),
+      ]
     const overlapIndex = subnets.findIndex(
       (other, otherIndex) => otherIndex < index && overlap(other.subnet, subnet),
     )

@@ -40,6 +40,7 @@ export function checkNetwork(action: CreateNetworkAction, existing: readonly Net
   const [problem] = validateSubnets(
     action.subnets,
     existing.filter(({ scope }) => scope === 'swarm'),
+    action.driver,
   )
   if (problem !== undefined) throw new AppError('input.invalid', problem.message, { field: problem.field })
 }

@@ -194,6 +194,7 @@ function validateNetwork(values: NetworkForm, existing: readonly Network[]): Val
   const problems = validateSubnets(
     subnets,
     existing.filter(({ scope }) => scope === 'swarm'),
+    'overlay',
   )
   const action = {
     ...values,

@@ -18,7 +18,7 @@ export interface QuorumDiagramProps {
   readonly href?: (manager: QuorumManager) => string
 }
 
-const RADIUS_PX = 24
+const RADIUS_PX = 27
 const STEP_X_PX = Math.sqrt(3) * RADIUS_PX + 3
 const STEP_Y_PX = RADIUS_PX * 1.5 + 2.6
 

@@ -1,6 +1,7 @@
 // Unlocks the connected manager and, on request, all other managers. They get the key in parallel, because
 // none of them finishes starting until a majority is unlocked.
 import { AppError } from '../../../../shared/errors.ts'
+import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { runSteps, type Outcome, type Step, type StepProgress } from '../../../core/actions/steps.ts'
@@ -20,6 +21,8 @@ import type { PinJournal } from '../../../core/actions/actionTools.ts'
 const LEADER_TIMEOUT_MS = 30_000
 /** Managers that start together can need several elections. */
 const ALL_MANAGERS_TIMEOUT_MS = 90_000
+/** An unreachable manager must not hold up the result of the key check. */
+const KEY_CHECK_TIMEOUT_MS = 15_000
 const LEADER_DETAIL = 'Unlocked; the swarm has a leader'
 const WAITING_DETAIL = 'Unlocked; waiting for the swarm to elect a leader'
 
@@ -30,7 +33,7 @@ interface Target {
   readonly reach: (signal: AbortSignal) => Promise<ReachedManager>
 }
 
-/** Throws the errors of `planUnlock`, and AppError `swarm.unlockKeyWrong` if the connected manager rejects the key. */
+/** Throws the errors of `planUnlock`, and AppError `swarm.unlockKeyWrong` if the key is rejected. */
 export async function runUnlock(
   action: UnlockAction,
   tools: ClusterTools,
@@ -38,10 +41,16 @@ export async function runUnlock(
 ): Promise<AcceptedAction> {
   const plan = await planUnlock(action, tools, signal)
   const connected = await unlockConnected(plan, tools, signal)
+  const sending = new AbortController()
   const others = plan.others.map(({ nodeId, hostname: name }): Target => {
-    const host = (each: AbortSignal) => tools.nodeHost(nodeId, each)
-    return { name, nodeId, reach: (each) => sendKeyIfLocked(name, host, plan, each) }
+    let sent: Promise<ReachedManager> | undefined
+    const reach: Target['reach'] = (stop) => {
+      stop.addEventListener('abort', () => sending.abort(stop.reason), { once: true })
+      return (sent ??= sendKeyIfLocked(name, (each) => tools.nodeHost(nodeId, each), plan, sending.signal))
+    }
+    return { name, nodeId, reach }
   })
+  if (connected === null) await assertKeyFits(others, sending, signal)
   return {
     target: { kind: 'cluster', id: plan.swarmId, name: tools.connection.name },
     follow: {
@@ -82,6 +91,23 @@ async function unlockConnected(
       throw error
     return { ...target, reach: () => Promise.reject(error) }
   }
+}
+
+/** Throws if a manager rejects the key, and none accepts it. */
+async function assertKeyFits(targets: readonly Target[], sending: AbortController, signal: AbortSignal) {
+  const errors: unknown[] = []
+  const accepted = targets.map(async ({ reach }) => {
+    const manager = await reach(sending.signal).catch((error: unknown) => void errors.push(error))
+    return manager?.attempt ?? Promise.reject(new Error('Not unlocked'))
+  })
+  const attempt = await waitAtMost(
+    Promise.any(accepted).catch(() => {}),
+    KEY_CHECK_TIMEOUT_MS,
+    signal,
+  )
+  const wrong = errors.find((error) => error instanceof AppError && error.code === 'swarm.unlockKeyWrong')
+  if (signal.aborted || (attempt === undefined && wrong)) sending.abort(wrong ?? signal.reason)
+  sending.signal.throwIfAborted()
 }
 
 /** Succeeds even if no leader is elected in time, because the caller unlocks the other managers separately. */

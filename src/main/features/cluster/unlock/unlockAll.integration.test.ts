@@ -63,6 +63,7 @@ async function powerCut(swarmId = 'swarm1') {
     states: () => managers.map(({ state }) => state).join(' '),
     unlock: async (action: Parameters<typeof run>[1] = unlockAll, overrides: Partial<AllTools> = {}) =>
       (await follow(managers[0], await run(managers[0], action, { ...tools, ...overrides }))).at(-1),
+    start: (key: string) => run(managers[0], { ...unlockAll, key }, tools),
   }
 }
 
@@ -116,6 +117,24 @@ describe('unlocking all managers', () => {
     const { failures, unlock } = await powerCut()
     failures.set(2, new AppError('nodeLink.none', 'No route.'))
     expect((await unlock())?.steps.at(-1)).toMatchObject({ state: 'skipped' })
+  })
+
+  it('refuses a wrong key immediately if the connected manager is not locked', async () => {
+    const { managers, failures, start } = await powerCut()
+    managers[0].state = 'active'
+    failures.set(2, off)
+    await expect(start('SWMKEY-1-wrong')).rejects.toMatchObject({
+      code: 'swarm.unlockKeyWrong',
+      field: 'key',
+    })
+  })
+
+  it('accepts a key that fits only some of the other managers', async () => {
+    const { managers, states, start } = await powerCut()
+    managers[0].state = 'active'
+    managers[2].unlockKey = 'SWMKEY-1-older'
+    await start(unlockKey)
+    expect(states()).toBe('active active locked')
   })
 
   it('fails if another manager rejects the key', async () => {

@@ -78,6 +78,7 @@ function subnetFindings(
   const errors = validateSubnets(
     requested.map((subnet) => ({ subnet })),
     swarm,
+    textOf(getPath(body, 'Driver')) || 'overlay',
   ).map(({ message }) => ({
     ...base,
     severity: 'error' as const,

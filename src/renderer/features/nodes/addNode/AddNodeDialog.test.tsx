@@ -155,12 +155,13 @@ describe('Join tokens', () => {
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('does not wait for a slow node, but asks for the address if that node restricts the ports', async () => {
+  it('does not wait for a slow node, and keeps the tokens if that node restricts the ports', async () => {
     const check = Promise.withResolvers<ExposureReview>()
     renderTokens({ open: node1 }, { 'exposure.check': () => check.promise })
     expect(await findCommands()).toHaveLength(2)
     check.resolve(reviewOf({ open: node1, restricted: [{ id: 'n2', name: 'node2' }] }))
-    expect(await screen.findByLabelText('Address of the new server')).toBeVisible()
+    expect(await screen.findByText(/only from an allowed address/)).toBeVisible()
+    expect(await findCommands()).toHaveLength(2)
   })
 })
 

@@ -39,10 +39,10 @@ const formatNames = (nodes: SwarmPorts['open']): string => formatList(nodes.map(
 /** An unreachable node holds up the check for much longer. */
 const MAX_CHECK_WAIT_MS = 3000
 
-/** Checks all nodes. The step is not final while a node that restricts the ports may still respond. */
+/** Checks all nodes. Once the commands are shown, a late result only adds its warning to them. */
 function useFirstStep(enabled: boolean): { readonly step: Step | null; readonly isFinal: boolean } {
-  const [hasWaited, setHasWaited] = useState(false)
-  useTimeout(() => setHasWaited(true), MAX_CHECK_WAIT_MS, { autoInvoke: true })
+  const [showsCommand, setShowsCommand] = useState(false)
+  useTimeout(() => setShowsCommand(true), MAX_CHECK_WAIT_MS, { autoInvoke: true })
   const client = useClient()
   const connectionId = useConnectionId()
   const serviceCount = useClusterSelect(({ services }) => services.length)
@@ -55,11 +55,14 @@ function useFirstStep(enabled: boolean): { readonly step: Step | null; readonly 
     retry: false,
   })
   const ports = (check.data ?? review.data)?.swarmPorts ?? null
-  if (ports !== null && ports.restricted.length > 0)
+  if (!showsCommand && ports !== null && ports.restricted.length > 0)
     return { step: { kind: 'address', ports }, isFinal: true }
   const isFinal = !check.isPending
-  const showsCommand = isFinal || hasWaited || Boolean(ports?.open.length)
-  return { step: showsCommand ? { kind: 'command', ports: check.data?.swarmPorts ?? null } : null, isFinal }
+  if (!showsCommand && ports?.open.length) setShowsCommand(true)
+  return {
+    step: showsCommand || isFinal ? { kind: 'command', ports: check.data?.swarmPorts ?? null } : null,
+    isFinal,
+  }
 }
 
 interface JoinWithCommandProps {

@@ -29,7 +29,7 @@ export function SwarmPreviewPanel() {
       name: shortenAddress(names.get(id) ?? id),
       leader: id === firstManagerId,
       reachable: true,
-      note: setup.kind === 'join' ? 'joining' : 'manager',
+      ...(setup.kind === 'join' && { note: 'joining' }),
     })),
   ]
   return (
