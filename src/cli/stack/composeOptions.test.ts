@@ -43,3 +43,9 @@ test.each([
 ])('refuses %s', (line, message) => {
   expect(() => parse(line)).toThrow(message)
 })
+
+test.each(['run -d web sh', 'exec --detach web sh'])('suggests a job for %s', (line) => {
+  expect(() => parse(line)).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining('replicated-job') }),
+  )
+})

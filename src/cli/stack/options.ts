@@ -47,8 +47,8 @@ export type Options = NonNullable<ReturnType<typeof parseOptions>>
 
 /** Returns null if the user asked for help. Throws AppError `input.invalid` if the arguments are invalid. */
 export function parseOptions(verb: StackVerb, args: readonly string[]) {
-  const invalid = (message: string) =>
-    new AppError('input.invalid', message, { hint: `See swarmdeck ${verb} --help.` })
+  const invalid = (message: string, hint = `See swarmdeck ${verb} --help.`) =>
+    new AppError('input.invalid', message, { hint })
   const flags = flagsByVerb[verb]
   const { tokens } = parseArgs({
     // The Docker CLI accepts `-c=FILE` and `-d=false`, but Node's parser does not.
@@ -80,6 +80,9 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     if (isPort || isComposeOnly(verb, token.rawName))
       throw invalid(
         `swarmdeck ${verb} does not support Compose’s option ${isPort ? '--publish' : token.rawName}.`,
+        hasCommand && ['-d', '--detach'].includes(token.rawName)
+          ? 'For a command that must outlast the terminal, add a service with “deploy: {mode: replicated-job}”, and run swarmdeck up --detach.'
+          : undefined,
       )
     const flag = flags.find(({ name }) => name === token.name)
     if (flag === undefined)

@@ -9,6 +9,7 @@ import {
   type Service,
 } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { explainOpenFileLimit } from '../../../shared/services/openFileLimit.ts'
 import type { Engine, RequestedSpec } from '../docker/engine.ts'
 import { isNotFound } from '../docker/notFound.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
@@ -152,7 +153,10 @@ export function watchServiceUpdate(
       const failsHealthCheck = isUnhealthy(culprit) && culprit.error !== PROBABLY_UNHEALTHY
       const isFixedOnNode = hasNodeFault || MISSING_SUBPATH.test(culprit.error ?? '')
       const remedy = isFixedOnNode ? remedyFor(culprit, service)?.replace(/\.$/, '') : undefined
-      const cause = remedy ?? (service.data.shares === undefined ? null : explainDeniedChown(output))
+      const cause =
+        remedy ??
+        explainOpenFileLimit(output) ??
+        (service.data.shares === undefined ? null : explainDeniedChown(output))
       // The output stays out of `detail`, which also goes to the audit log and to alert channels.
       return {
         ...status,

@@ -92,6 +92,8 @@ export class LogFollower {
   /** For each unreachable node, the start of the gap in its logs, in epoch milliseconds. */
   readonly #unreachableSince = new Map<string, number>()
   readonly #lastLineAt = new Map<string, number>()
+  /** Consecutive timeouts of the check for silent tasks, by task ID. */
+  readonly #timeouts = new Map<string, number>()
   /** Limits concurrent requests when services are polled. */
   #slots: Semaphore | null = null
   #isDone = false
@@ -388,7 +390,7 @@ export class LogFollower {
       await this.#bufferNewLines(log.batches, this.#findStream(task), signal)
       return null
     } catch (error) {
-      return describeReadFailure(error, nodeName(context, task.nodeId), nodeEngine !== null)
+      return describeReadFailure(error, nodeName(context, task.nodeId), task, nodeEngine !== null)
     }
   }
 
@@ -405,8 +407,15 @@ export class LogFollower {
       .filter((task) => now - (this.#lastLineAt.get(task.id) ?? 0) >= SILENCE_THRESHOLD_MS)
       .slice(0, 8)
     for (const task of silent) {
-      const last = await readLastLine(engine, task, signal)
-      if (last === null || !this.#isMissing(last)) continue
+      const request = { kind: 'task', id: task.id, tail: 1, silence: 5_000 } as const
+      const { lines, error } = await tryReadLogTail(engine, request, signal)
+      const note = error && describeReadFailure(error, nodeName(context, task.nodeId), task)
+      // One timeout can be a busy node.
+      const timeouts = error?.code === 'timeout' ? (this.#timeouts.get(task.id) ?? 0) + 1 : 0
+      this.#timeouts.set(task.id, timeouts)
+      if (note !== null && timeouts === 2) this.#emit(note)
+      const last = error === null ? lines.at(-1) : undefined
+      if (last === undefined || !this.#isMissing(last)) continue
       await pause(1_500, signal)
       if (!this.#isMissing(last)) continue
       const stream = this.#findStream(task)
@@ -483,13 +492,4 @@ async function readShortTail(
     }
   }
   return lines
-}
-
-async function readLastLine(engine: Engine, task: Task, signal: AbortSignal): Promise<Line | null> {
-  const request = { kind: 'task', id: task.id, tail: 1, silence: 5_000 } as const
-  const { lines, error } = await tryReadLogTail(engine, request, signal)
-  if (error === null) return lines.at(-1) ?? null
-  // Ignore a failure that affects only this task. `describeReadFailure` rethrows all other errors.
-  describeReadFailure(error, '')
-  return null
 }

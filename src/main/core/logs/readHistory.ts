@@ -197,7 +197,7 @@ async function* readTask(
     const log = await openLog(nodeEngine ?? engine, request, signal)
     return yield* log.batches
   } catch (error) {
-    const note = describeReadFailure(error, nodeName(context, task.nodeId), nodeEngine !== null)
+    const note = describeReadFailure(error, nodeName(context, task.nodeId), task, nodeEngine !== null)
     if (note !== null && !notes.includes(note)) notes.push(note)
     return 0
   }
@@ -213,7 +213,12 @@ export const simplifyManagerError = (message: string): string =>
  * Explains why a task's logs could not be read. Returns null if Docker has removed the task. Rethrows errors
  * that must abort reading for all tasks.
  */
-export function describeReadFailure(error: unknown, node: string, isDirect = false): string | null {
+export function describeReadFailure(
+  error: unknown,
+  node: string,
+  task?: Task,
+  isDirect = false,
+): string | null {
   if (!(error instanceof AppError)) throw error
   // A lost direct connection affects only this node, so reading can continue for the other nodes.
   if (isDirect && error.code === 'link.lost') return `${node} is not responding, so its logs are missing`
@@ -221,7 +226,10 @@ export function describeReadFailure(error: unknown, node: string, isDirect = fal
     case 'engine.notFound':
       return null
     case 'timeout':
-      return `${node} is not responding, so its logs are missing`
+      // Docker hangs on a log file that was truncated while its container ran.
+      return task?.phase === 'running'
+        ? `${node} is not sending the log of ${task.name}. If the node is up, the log file may have been truncated. Restart the service to start a new log`
+        : `${node} is not responding, so its logs are missing`
     case 'engine.failed':
       return `Some lines from ${node} are missing: ${simplifyManagerError(error.message)}`
     default:

@@ -3,7 +3,9 @@ import { FrameReader } from './frameReader.ts'
 import { LineReader, MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lineReader.ts'
 import { ReorderBuffer, splitReady } from './reorderBuffer.ts'
 import { mergeByTime } from './mergeByTime.ts'
-import { simplifyManagerError } from './readHistory.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { sampleTask } from '../../../testing/state/samples.ts'
+import { describeReadFailure, simplifyManagerError } from './readHistory.ts'
 import { LineDeduplicator } from './lineDeduplicator.ts'
 import { parseSince } from './parseSince.ts'
 import { findLogDriverProblem } from './logDrivers.ts'
@@ -37,6 +39,13 @@ const line = (n: number, taskId = 't1', overrides: Partial<Line> = {}): Line => 
   text: `${taskId} ${n}`,
   cut: false,
   ...overrides,
+})
+
+it('names a running task whose log hangs, and suggests a restart', () => {
+  const explain = (state: 'running' | 'failed') =>
+    describeReadFailure(new AppError('timeout', 'Late.'), 'node2', sampleTask({ name: 'web.1', state }))
+  expect(explain('running')).toMatch(/web\.1.*truncated.*Restart/)
+  expect(explain('failed')).not.toContain('Restart')
 })
 
 describe('log parsing', () => {

@@ -198,6 +198,6 @@ async function searchTask(
     return null
   } catch (error) {
     signal.throwIfAborted()
-    return describeReadFailure(error, node)
+    return describeReadFailure(error, node, task)
   }
 }

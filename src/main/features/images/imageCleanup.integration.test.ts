@@ -24,8 +24,8 @@ const namesIn = ({ images }: ImageInventory): string[] => images.map(({ name }) 
 
 test('a REST dry run lists images by how long they were unused, and changes nothing', async () => {
   const host = await startTestHost(demo.app.handlers)
-  const names = async (unused?: unknown, unknown = false): Promise<string> => {
-    const chosen = unused === undefined ? {} : { unused, unknown }
+  const names = async (unused?: unknown, unknown = false, allBuildCache = false): Promise<string> => {
+    const chosen = unused === undefined ? {} : { unused, unknown, allBuildCache }
     const body = { nodes: ['demo-node5'], dryRun: true, ...chosen }
     const { json } = await sendRequest(host, 'POST', '/api/swarm/images/prune', body)
     return JSON.stringify(json?.['data'], ['node', 'removes', 'name', 'kind'])
@@ -38,6 +38,8 @@ test('a REST dry run lists images by how long they were unused, and changes noth
     expect(await names('90d')).not.toContain('shop/web')
     expect(await names(true)).not.toContain('keycloak')
     expect(await names(true, true)).toContain('keycloak')
+    expect(await names('0s')).not.toContain('buildCache')
+    expect(await names('0s', false, true)).toContain('buildCache')
     const wrong = await sendRequest(host, 'POST', '/api/swarm/images/prune', { unused: 'soon' })
     expect(wrong).toMatchObject({ status: 400, json: { code: 'input.invalid', field: 'unused' } })
     const all = await sendRequest(host, 'GET', '/api/swarm/images')

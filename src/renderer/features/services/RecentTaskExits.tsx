@@ -6,6 +6,7 @@ import { useState } from 'react'
 import { Link } from 'react-router'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { explainOpenFileLimit } from '../../../shared/services/openFileLimit.ts'
 import { isUnexpectedExit } from '../../../shared/services/taskExits.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
@@ -107,9 +108,11 @@ function LastLines({ taskId, connectionId, logsHref }: LastLinesProps) {
         The task produced no output, or its logs were removed with its container.
       </p>
     )
+  const advice = explainOpenFileLimit(lines)
   return (
     <p className={classes.lines}>
       {lines.join('\n')} <Link to={logsHref}>Log</Link>
+      {advice !== null && <b>{`\n${advice}.`}</b>}
     </p>
   )
 }

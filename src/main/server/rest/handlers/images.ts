@@ -23,6 +23,8 @@ const pruneBody = z.object({
   unused: z.union([z.boolean(), z.string()]).default(false),
   /** If true, also removes images that Swarmdeck has never seen in use, and images that are not in a registry. */
   unknown: z.boolean().default(false),
+  /** If true, also removes the build cache that is older than the period in `unused`, or else an hour. */
+  allBuildCache: z.boolean().default(false),
   dryRun: z.boolean().default(false),
 })
 /** Removing thousands of layers takes a long time on a slow disk. */
@@ -58,7 +60,13 @@ export const prune: Handler = {
   result: z.union([operationResult, z.array(prunePlan)]),
   extra: { count: z.int().optional(), unreached: unreachedNodes.optional() },
   async run(request) {
-    const { nodes: requestedNodes, unused, unknown, dryRun } = parseInput(pruneBody, request.body)
+    const {
+      nodes: requestedNodes,
+      unused,
+      unknown,
+      allBuildCache,
+      dryRun,
+    } = parseInput(pruneBody, request.body)
     const nodes = await resolveNodeIds(request, requestedNodes)
     const keepHours = typeof unused === 'string' ? parseHours(unused) : 1
     const input = {
@@ -68,7 +76,7 @@ export const prune: Handler = {
       // When removing unused images, also remove stopped containers. Swarm keeps these containers as task history,
       // and Docker cannot remove an image while a container uses it.
       containers: unused !== false,
-      buildCache: false,
+      buildCache: allBuildCache,
       networks: false,
       keepHours,
     } as const
