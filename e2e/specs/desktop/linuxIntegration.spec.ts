@@ -10,6 +10,7 @@ import { text } from 'node:stream/consumers'
 import { mergeTests } from '@playwright/test'
 import packageJson from '../../../package.json' with { type: 'json' }
 import { createAlertStore } from '../../../src/main/features/alerts/alertStore.ts'
+import type { SafeStorage } from '../../../src/main/core/store/keychain.ts'
 import { openDatabase } from '../../../src/main/core/store/database.ts'
 import { DesktopApp } from '../../electron/desktopApp.ts'
 import { electronFlags } from '../../electron/session.ts'
@@ -184,10 +185,16 @@ test('saving secrets requires a keyring, and uses the same keyring entry as the 
   await dialog.getByRole('textbox', { name: 'Address' }).fill(`${origin}/secret-hook`)
   await dialog.getByRole('button', { name: 'Add', exact: true }).click()
   await expect(main.getByRole('list', { name: 'Channels' })).toContainText('ops')
-  const opened = await app.evaluate(
-    ({ app: { name }, safeStorage }, hex) => [name, safeStorage.decryptString(Buffer.from(hex, 'hex'))],
-    sealed,
-  )
+  const opened = await app.evaluate(async ({ app: { name }, safeStorage }, hex) => {
+    const storage = safeStorage as SafeStorage
+    const bytes = Buffer.from(hex, 'hex')
+    return [
+      name,
+      'decryptStringAsync' in storage
+        ? (await storage.decryptStringAsync(bytes)).result
+        : storage.decryptString(bytes),
+    ]
+  }, sealed)
   expect(opened).toEqual(['Swarmdeck', 'hunter2'])
   await desktop.stop()
 

@@ -27,6 +27,7 @@ export async function openLocalTerminal(
   })
   child.stderr.resume()
   return {
+    // @ts-expect-error Node.js accepts a pair of its own streams, but its types list only web streams.
     stream: Duplex.from({ readable: child.stdout, writable: child.stdin }),
     setSize: null,
     ended,

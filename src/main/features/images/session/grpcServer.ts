@@ -25,7 +25,7 @@ export type GrpcMethod = (call: GrpcCall) => Promise<keyof typeof GRPC_STATUS>
 /** @param methods by path, such as `/grpc.health.v1.Health/Check` */
 export function serveGrpc(socket: Duplex, methods: ReadonlyMap<string, GrpcMethod>): void {
   const server = createServer({ maxHeaderListPairs: MAX_HEADERS })
-  server.on('stream', (stream, headers, _flags, rawHeaders?: string[]) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers, _flags, rawHeaders?: string[]) => {
     const metadata = (name: string) =>
       rawHeaders?.filter((_, index) => index % 2 === 1 && rawHeaders[index - 1] === name) ?? []
     void answer(stream, metadata, methods.get(headers[':path'] ?? ''))
