@@ -1,7 +1,7 @@
 # The systems that a host can run, and the Debian root file systems (bases) that they start from. Sourced by lab.sh.
 COMMON_PACKAGES=openssh-server,openssh-client,iproute2,iptables,procps,kmod,nftables,busybox-static,openssl,ca-certificates,python3-minimal
 DOCKER_PACKAGES=docker.io,docker-cli,docker-compose
-SERVER_PACKAGES=systemd-sysv,dbus,libpam-systemd,sudo,ufw,curl,needrestart
+SERVER_PACKAGES=systemd-sysv,dbus,libpam-systemd,sudo,ufw,curl,needrestart,libatomic1
 DATABASE_PACKAGES=postgresql,mariadb-server,redis-server,libnss-wrapper
 
 base_of() { [ "$1" = local ] && echo / || echo "${BASES:-/var/tmp}/lab-base-${1%-overlay2}"; }
