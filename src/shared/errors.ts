@@ -32,8 +32,7 @@ export const hints = {
     'Check the address, the port, and any VPN or firewall between this computer and the host.',
   'ssh.authFailed':
     'Check the user name and the password or key. Make sure that the server allows this authentication method.',
-  'ssh.agentMissing':
-    'Start an SSH agent and add a key (ssh-add). You can also choose a key file or a password in the connection settings.',
+  'ssh.agentMissing': 'Start an SSH agent and add a key (ssh-add), or use a key file.',
   'ssh.keyUnreadable': 'Choose a private key file that exists and is readable.',
   'ssh.keyUnsupported':
     'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys require the ssh command on Linux or macOS.',
@@ -131,12 +130,10 @@ export const hints = {
   'registry.helperFailed':
     'Run the credential helper in a terminal on this computer to see the error. To avoid the credential helper, save your registry credentials in Swarmdeck.',
   'registry.unreachable': 'Check that the registry’s address is correct and that this computer can reach it.',
-  'volume.inUse':
-    'First stop the services and containers that use the volume. They are listed on the volume’s page.',
+  'volume.inUse': 'First remove the containers that use the volume.',
   'volume.mountFailed':
     'Check the server, the exported path and its permissions, and any firewall between the node and the server.',
-  'data.atRisk':
-    'To keep the data, leave the service on the same node and volume. To continue without the data, confirm the data loss (acceptDataLoss: true).',
+  'data.atRisk': 'To keep the data, leave the service on the same node and volume.',
   'data.leftBehind': 'Add a constraint that moves the service back to the node that stores its data.',
   'file.changed': 'Copy your changes, then open the file again.',
   'object.inUse':

@@ -16,7 +16,6 @@ export type Override = z.infer<typeof override>
 
 /** The settings of a deploy or a connection that can resolve a problem. */
 export const fixOption = z.enum([
-  'adopt',
   'buildCredentials',
   'buildNode',
   'domain',
@@ -27,24 +26,44 @@ export const fixOption = z.enum([
   'pull',
   'rebuild',
   'registryCredentials',
-  'translate',
 ])
 export type FixOption = z.infer<typeof fixOption>
 
 export const fix = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('override'), field: override }),
+  z.object({
+    kind: z.literal('override'),
+    field: override,
+    label: z.string(),
+    consequence: z.string().optional(),
+  }),
   z.object({ kind: z.literal('option'), option: fixOption }),
   /** A stored choice of a project's translation. */
-  z.object({ kind: z.literal('choice'), label: z.string(), id: z.string(), way: z.string() }),
+  z.object({
+    kind: z.literal('choice'),
+    label: z.string(),
+    id: z.string(),
+    way: z.string(),
+    text: z.string().optional(),
+  }),
   /** The action is validated when it runs. Its schema cannot be used here, because actions contain errors. */
   z.object({ kind: z.literal('action'), label: z.string(), action: z.looseObject({ kind: z.string() }) }),
   /** `node` is null for a command that runs on the computer that runs Swarmdeck. */
   z.object({ kind: z.literal('shell'), command: z.string(), node: z.string().nullable() }),
 ])
 export type Fix = z.infer<typeof fix>
+export type OverrideFix = Extract<Fix, { kind: 'override' }>
+export type ChoiceFix = Extract<Fix, { kind: 'choice' }>
+export type ActionFix = Extract<Fix, { kind: 'action' }>
 
 /** Spread it into a schema that has a hint. */
 export const withFixes = { fixes: z.array(fix).optional() }
 
-export const overrideFix = (field: Override): Fix => ({ kind: 'override', field })
+export const overrideFix = (field: Override, label: string, consequence?: string): Fix => ({
+  kind: 'override',
+  field,
+  label,
+  ...(consequence && { consequence }),
+})
+export const ACCEPT_DATA_LOSS = overrideFix('acceptDataLoss', 'Accept the risk of data loss')
+export const ACCEPT_OUTAGE = overrideFix('acceptOutage', 'Continue anyway')
 export const optionFix = (option: FixOption): Fix => ({ kind: 'option', option })

@@ -118,10 +118,7 @@ test(
       'Folders to keep',
       longTimeout,
     )
-    await reopened.button('Change choices').click()
-    await reopened.main.getByText('Automatic changes').click()
-    await reopened.main.getByRole('textbox', { name: /Folders to keep/ }).fill('/app/uploads')
-    await plan.plan()
+    await reopened.button('Keep /app/uploads').click()
     await expect(reopened.region('Before you deploy')).toContainText('copied to notes_uploads', longTimeout)
     await plan.deploy('notes')
     await expect(plan.outcome).toHaveAttribute('data-state', 'converged', longTimeout)

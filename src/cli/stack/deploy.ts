@@ -7,6 +7,7 @@ import type { Operation } from '../../shared/state/operation.ts'
 import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
 import { getLinks } from '../../shared/state/legacyText.ts'
 import { readFailedTasks } from './failedTasks.ts'
+import { formatErrorAdvice } from './formatAdvice.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
 import { toProjectNames } from './formatProjectPlan.ts'
 import { findLiveRevision } from './history.ts'
@@ -145,9 +146,7 @@ async function confirmPlan(session: Session, plan: StackPlan, question: string):
     })
   if (plan.outageRisks?.length)
     throw new AppError('stack.blocked', 'This deploy would cause an outage, so nothing was changed.', {
-      hint: plan.findings.some(({ canKeepImage }) => canKeepImage)
-        ? 'Pass --resolve-image changed to keep the running images, or --yes to deploy anyway.'
-        : 'Fix the problem, or pass --yes to deploy anyway.',
+      hint: 'Fix the problem, or pass --yes to deploy anyway.',
     })
   if (!canConfirm(session) || !hasChanges(plan)) return true
   return (await terminal.confirm?.(question)) === true
@@ -197,7 +196,7 @@ async function waitForDeploy(
   const { state, steps, error, downServices, version: revision } = operation
   if (error !== null && isBeforeTurn(operation)) throw AppError.fromData(error)
   if (isBuildStopped && isBeforeTurn(operation)) throw new AppError('cancelled', 'The build was stopped.')
-  const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
+  const detail = error === null ? operation.detail : `${error.message} ${formatErrorAdvice(error)}`
   if (state !== 'stopped') return { state, steps, detail, downServices, revision }
   if (wasAccepted && canDetach())
     return { state: 'detached', steps, detail: 'Docker accepted the changes and will continue to apply them' }

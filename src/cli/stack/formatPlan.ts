@@ -3,6 +3,7 @@ import { withoutBuildFields } from '../../shared/compose/builtImages.ts'
 import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
 import { shellQuote } from '../../shared/text/shellQuote.ts'
 import { capitalize } from '../../shared/text/strings.ts'
+import { formatAdvice } from './formatAdvice.ts'
 import type { Line } from './terminal.ts'
 
 const marks = {
@@ -54,9 +55,8 @@ function formatField({ name, now, after, drift }: PlanField): Line {
 }
 
 /** The options that do what the window offers as buttons. */
-function listRemedies({ conflicts, choices = [] }: Pick<PlanFinding, 'conflicts' | 'choices'>): string[] {
-  if (conflicts === undefined)
-    return choices.map(({ id, way, label }) => `--choose ${shellQuote(`${id}=${way}`)}  # ${label}`)
+function listConflictOptions(conflicts: PlanFinding['conflicts']): string[] {
+  if (conflicts === undefined) return []
   const { folder, paths, canReplace } = conflicts
   const toOptions = (flag: string) =>
     (paths.length > MAX_NAMED_FILES ? [folder] : paths).map((path) => `${flag} ${shellQuote(path)}`).join(' ')
@@ -71,10 +71,11 @@ export function formatFinding({
   message,
   hint: advice,
   place,
-  ...remedies
-}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place' | 'conflicts' | 'choices'>): Line {
+  conflicts,
+  fixes,
+}: Pick<PlanFinding, 'severity' | 'message' | 'hint' | 'place' | 'conflicts' | 'fixes'>): Line {
   const location = place === null ? '' : ` (${place.file}:${place.line})`
-  const hint = [advice, ...listRemedies(remedies)].filter(Boolean).join('\n')
+  const hint = [formatAdvice(advice, fixes), ...listConflictOptions(conflicts)].filter(Boolean).join('\n')
   return {
     text: `${capitalize(severity)}: ${message}${location}${hint ? `\n  ${hint.replaceAll('\n', '\n  ')}` : ''}`,
     color: severityColors[severity],
@@ -86,8 +87,8 @@ export const formatWarnings = ({
   dataRisks = [],
 }: Pick<StackPlan, 'findings' | 'dataRisks'>): Line[] => [
   ...findings.filter(({ message }) => !dataRisks.some(({ text }) => text === message)).map(formatFinding),
-  ...dataRisks.map(({ text, detail }): Line => ({
-    text: `Data at risk: ${text}\n  ${detail.replaceAll('\n', '\n  ')}`,
+  ...dataRisks.map(({ text, detail, fixes }): Line => ({
+    text: `Data at risk: ${text}\n  ${formatAdvice(detail, fixes).replaceAll('\n', '\n  ')}`,
     color: 'red',
   })),
 ]

@@ -66,7 +66,9 @@ test('the choice that a note offers lets a site with a volume overlap', async ()
   const { run } = create('volumes: ["media:/media"]', 'volumes: { media: }')
   await run('up', '1')
   const { plan } = await run('up --dry-run', '2')
-  const [choice] = plan?.findings.find(({ code }) => code === 'plan.downtime')?.choices ?? []
+  const choice = plan?.findings
+    .find(({ code }) => code === 'plan.downtime')
+    ?.fixes?.find((fix) => fix.kind === 'choice')
   const update = await run(`up --choose ${choice?.id}=${choice?.way}`, '2')
   expect([update.code, update.item('web')?.note]).toEqual([0, expect.stringContaining('start-first')])
   expect((await run('up --dry-run', '3')).item('web')?.note).toContain('start-first')

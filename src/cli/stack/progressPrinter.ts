@@ -6,7 +6,6 @@ import { formatPreciseBytes } from '../../shared/text/units.ts'
 import { pluralize } from '../../main/core/actions/previewText.ts'
 import { toProjectNames } from './formatProjectPlan.ts'
 import type { Session } from './session.ts'
-import { toTerminalHint } from './terminalHints.ts'
 
 const RESULT_WIDTH = 50
 
@@ -68,8 +67,7 @@ export function createProgressPrinter({ options, terminal }: Session, plan: Stac
       if (!errors.some((each) => each && text.endsWith(each))) output.push(text)
     if (isPlain) print(...output.splice(0))
     steps.forEach((step, index) => (options.isBrief ? printResult(step, index, line) : printChange(step)))
-    for (const { text } of options.verb === 'up' ? advice : [])
-      if (isNew(text)) print(`Note: ${toTerminalHint(text)}`)
+    for (const { text } of options.verb === 'up' ? advice : []) if (isNew(text)) print(`Note: ${text}`)
   }
 
   function describe(): string {

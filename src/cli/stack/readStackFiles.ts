@@ -17,7 +17,6 @@ import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { formatFinding } from './formatPlan.ts'
 import type { Options } from './options.ts'
 import type { Terminal } from './terminal.ts'
-import { withTerminalHints } from './terminalHints.ts'
 
 export const readInputFile = (path: string): Promise<Buffer> =>
   readFile(path).catch((error: unknown) => {
@@ -101,13 +100,13 @@ export async function readVariables(
     )
   }
   assertValid(problems.all, terminal)
-  terminal.err(...withTerminalHints(problems.all).map(formatFinding))
+  terminal.err(...problems.all.map(formatFinding))
   return variables
 }
 
 export function assertValid(problems: readonly ComposeProblem[], { err }: Terminal): void {
   if (!problems.some(({ severity }) => severity === 'error')) return
-  err(...withTerminalHints(problems).map(formatFinding))
+  err(...problems.map(formatFinding))
   throw new AppError('compose.invalid', 'The files have errors.', {
     hint: 'Nothing was changed.',
     details: { problems },

@@ -9,7 +9,6 @@ import { formatFinding } from './formatPlan.ts'
 import { canConfirm, planRollback } from './plan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
-import { withTerminalHints } from './terminalHints.ts'
 
 /** Ctrl+C has already aborted the session's deadline, and the user is waiting for the exit. */
 const INTERRUPTED_TIMEOUT_MS = 3000
@@ -50,7 +49,7 @@ export async function recover(failed: Session, report: Report, run: typeof deplo
     return next
   }
   await run(session, createPlan, rollback, { rollbackTarget: target, replaces }).catch((error: unknown) => {
-    const { code, message } = (rollback.error = withTerminalHints(asAppError(error, 'rollback').toData()))
+    const { code, message } = (rollback.error = asAppError(error, 'rollback').toData())
     // A refusal's hint names options that would have no effect on this command.
     const hint = code === 'engine.conflict' ? rollback.error.hint : 'To decide, run the command above.'
     if (code !== 'cancelled') terminal.err(formatFinding({ message, hint, severity: 'error', place: null }))

@@ -4,6 +4,7 @@ import { deploy } from './deploy.ts'
 import { down } from './down.ts'
 import { exec } from './exec.ts'
 import { formatUsage } from './flags.ts'
+import { formatErrorAdvice } from './formatAdvice.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
 import { findRollbackTarget, showHistory, withRevisionOperand } from './history.ts'
 import { showLogs } from './logs.ts'
@@ -17,7 +18,6 @@ import { runOneOff } from './run.ts'
 import { withSession, type Session } from './session.ts'
 import { showStatus } from './status.ts'
 import type { Terminal } from './terminal.ts'
-import { withTerminalHints } from './terminalHints.ts'
 import { up } from './up.ts'
 
 const PROJECT_COMMANDS = {
@@ -41,14 +41,15 @@ export async function runCommand(
   try {
     code = await dispatch(verb, args, isJson ? { ...terminal, out: terminal.err } : terminal, report)
   } catch (error) {
-    report.error = withTerminalHints(asAppError(error, verb).toData())
-    const isInterrupted = terminal.interrupt.aborted && report.error.code === 'cancelled'
+    const data = asAppError(error, verb).toData()
+    report.error = { ...data, hint: formatErrorAdvice(data) }
+    const isInterrupted = terminal.interrupt.aborted && data.code === 'cancelled'
     // A failed build has printed its output already.
-    const hint = verb === 'up' ? report.error.hint.replace(/ ?Last output: .*/s, '') : report.error.hint
+    const hint = verb === 'up' && data.details?.['isHintOutput'] ? '' : report.error.hint
     terminal.err(
       isInterrupted
         ? 'Interrupted. Nothing was changed.'
-        : formatFinding({ ...report.error, hint, severity: 'error', place: null }),
+        : formatFinding({ message: data.message, hint, severity: 'error', place: null }),
     )
   }
   if (isJson) terminal.out(JSON.stringify({ ok: code !== 1, ...report }, null, 2))

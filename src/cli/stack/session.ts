@@ -18,7 +18,6 @@ import { identifyCaller } from './identifyCaller.ts'
 import type { Options } from './options.ts'
 import { readInputFile } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
-import { withTerminalHints } from './terminalHints.ts'
 
 export interface Session {
   readonly client: Client
@@ -72,13 +71,11 @@ export async function withSession<T>(
       ...(!options.detach && { siteChecks: {} }),
     })
     const caller = identifyCaller(user, env)
-    const client = localClient(contract, app.handlers, caller, { mapOutput: withTerminalHints })
-    const { findContainerFiles } = app
+    const client = localClient(contract, app.handlers, caller)
     const runners = {
       runInTask: app.createTaskRunner(caller),
       withOneOffTask: app.createOneOffRunner(caller),
-      findContainerFiles: (...args: Parameters<typeof findContainerFiles>) =>
-        findContainerFiles(...args).then(withTerminalHints),
+      findContainerFiles: app.findContainerFiles,
     }
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })

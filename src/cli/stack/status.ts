@@ -4,6 +4,7 @@ import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
 import { isUpdateSettled, listRunningImages } from '../../shared/swarm/runningImages.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
+import { formatAdvice } from './formatAdvice.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
@@ -93,5 +94,5 @@ export function formatImages(
   return `${running.map(format).join(', ')} (requested: ${format(requested)})`
 }
 
-export const formatReason = ({ text, because, evidence, remedy }: HealthReason): string =>
-  [text, because, evidence, remedy].filter(Boolean).join('\n  ')
+export const formatReason = ({ text, because, evidence, remedy, fixes }: HealthReason): string =>
+  [text, because, evidence, ...formatAdvice(remedy, fixes).split('\n')].filter(Boolean).join('\n  ')

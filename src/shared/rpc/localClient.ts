@@ -21,9 +21,8 @@ export function localClient<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,
   caller: Caller,
-  options: ServeOptions & { readonly mapOutput?: (output: unknown) => unknown } = {},
+  options: ServeOptions = {},
 ): Client<C> {
-  const { mapOutput = (output) => output } = options
   const toPublicError = (error: unknown, name: string): Error => {
     const appError = asAppError(error, name)
     if (appError.code === 'internal') options.onInternalError?.(name, appError.cause ?? appError)
@@ -32,7 +31,7 @@ export function localClient<C extends Contract>(
   return buildTypedClient(contract, {
     async call(name, _method, input, signal = new AbortController().signal) {
       try {
-        return mapOutput(await callMethod(findMethod(contract, handlers, name), input, { signal, caller }))
+        return await callMethod(findMethod(contract, handlers, name), input, { signal, caller })
       } catch (error) {
         throw toPublicError(error, name)
       }
@@ -50,7 +49,7 @@ export function localClient<C extends Contract>(
               opened ??= openStream(found, input, { signal, caller })
               iterator ??= opened.source[Symbol.asyncIterator]()
               const next = await abortable(iterator.next(), signal)
-              return next.done === true ? next : { done: false, value: mapOutput(opened.strip(next.value)) }
+              return next.done === true ? next : { done: false, value: opened.strip(next.value) }
             } catch (error) {
               throw toPublicError(error, name)
             }

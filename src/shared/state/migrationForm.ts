@@ -52,7 +52,6 @@ export function suggestMigration(context: MigrationContext) {
     name: suggestVolumeName(volume.name),
     folder: suggestFolder(context),
     mayCreate: true,
-    allowOverlap: false,
     copy: sources.length > 0,
     copyFrom: hasOneSource ? (live[0]?.nodeId ?? null) : null,
     image,
@@ -64,7 +63,7 @@ export function suggestMigration(context: MigrationContext) {
 
 export function draftMigration(context: MigrationContext, values = suggestMigration(context)) {
   const { volume, profile } = context
-  const { copyFrom, image, stopFirst, allowOverlap, removeOld } = values
+  const { copyFrom, image, stopFirst, removeOld } = values
   const folder = profile === null ? '' : normalizeFolderPath(values.folder)
   const share =
     profile === null
@@ -87,7 +86,6 @@ export function draftMigration(context: MigrationContext, values = suggestMigrat
     ...(needsSourceNode && copyFrom !== null && { copyFrom: [copyFrom] }),
     ...(copy && { image, stopFirst }),
     ...(Boolean(folder) && values.mayCreate && { image, createFolder: true }),
-    ...(allowOverlap && { allowOverlap }),
     ...(unpin.length > 0 && { unpin }),
     removeOld,
   } satisfies ActionInput

@@ -99,6 +99,8 @@ export const actionPreview = z.object({
   copy: copyEstimate.optional(),
   advice: z.array(advice).optional(),
   ...risks.shape,
+  /** Set if the action would be refused. A preview may also throw its refusal. */
+  refusal: appErrorData.optional(),
   asOf: z.iso.datetime(),
 })
 export type ActionPreview = z.infer<typeof actionPreview>

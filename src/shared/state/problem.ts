@@ -13,6 +13,7 @@ export const problem = alert
     action: healthReason.shape.action.optional(),
     alternative: healthReason.shape.alternative,
     rejoin: healthReason.shape.rejoin,
+    fixes: healthReason.shape.fixes,
     /** When a failed operation started. */
     startedAt: z.string().optional(),
     /** Set for a node that is down and needed. The outage may have started earlier. */

@@ -1,4 +1,5 @@
 // Classifies Docker's errors for image pulls and lookups. The two image stores word them differently.
+import { optionFix, type Fix } from '../../../shared/fix.ts'
 
 /** The first match wins. For example, a missing platform is also reported as "not found". */
 const FAILURES = [
@@ -6,14 +7,14 @@ const FAILURES = [
     kind: 'diskFull',
     pattern: /no space left on device|disk quota exceeded/i,
     cause: 'the disk is full',
-    remedy: 'Remove unused images from the node, or enlarge its disk. See “Free space” on the Images page.',
+    remedy: 'Remove unused images from the node, or enlarge its disk.',
   },
   {
     kind: 'rateLimit',
     pattern: /toomanyrequests|too many requests|pull rate limit/i,
     cause: 'the registry’s pull limit was reached',
     remedy:
-      'Wait for the pull limit to reset. For a higher limit, save credentials in Settings ▸ Registries and send them when you deploy.',
+      'Wait for the pull limit to reset. For a higher limit, send registry credentials when you deploy.',
   },
   {
     kind: 'platform',
@@ -54,8 +55,7 @@ const FAILURES = [
     pattern:
       /(?:^|\s)unauthorized\b|(?:^|: |access |is )denied\b|authentication required|authorization failed|insufficient_scope|no basic auth|incorrect username|failed to authorize.*: 403 /i,
     cause: 'the registry denied access',
-    remedy:
-      'Check the image name. For a private image, save valid credentials in Settings ▸ Registries and send them when you deploy.',
+    remedy: 'Check the image name. For a private image, send valid registry credentials when you deploy.',
   },
   {
     kind: 'missing',
@@ -75,6 +75,12 @@ export type PullFailure = Omit<(typeof FAILURES)[number], 'pattern'>
  */
 export const classifyPullFailure = (message: string): PullFailure | undefined =>
   FAILURES.find(({ pattern }) => pattern.test(message))
+
+export const needsCredentials = (failure: PullFailure | undefined): boolean =>
+  failure?.kind === 'denied' || failure?.kind === 'rateLimit'
+
+export const getPullFixes = (failure: PullFailure | undefined): { fixes?: Fix[] } =>
+  needsCredentials(failure) ? { fixes: [optionFix('registryCredentials')] } : {}
 
 /** Whether a request never reached the registry's host, as in a swarm without internet access. */
 export const isOffline = (message: string): boolean =>

@@ -19,7 +19,8 @@ it('fails if the stream reports an error after the download has started', async 
 
 it('explains where to save missing registry credentials', async () => {
   await expect(pull({ errorDetail: { message: 'pull access denied for web' } })).rejects.toMatchObject({
-    hint: 'Save credentials for docker.io in Settings ▸ Registries.',
+    hint: 'Check the image name. A private image needs credentials for docker.io.',
+    fixes: [{ option: 'registryCredentials' }],
   })
 })
 

@@ -4,7 +4,7 @@ import { parseJsonMessages, rawRequest } from '../docker/engineRequest.ts'
 import { getStreamError } from '../docker/streamError.ts'
 import { parseImage } from '../docker/imageReference.ts'
 import type { RegistryAuthProvider } from './credentials.ts'
-import { classifyPullFailure } from './pullFailure.ts'
+import { classifyPullFailure, getPullFixes } from './pullFailure.ts'
 import { toAppError, getDockerMessage } from '../docker/toAppError.ts'
 
 /**
@@ -30,13 +30,14 @@ export async function pullImage(
     const failure = classifyPullFailure(reason)
     const hint =
       failure?.kind === 'denied' && registryAuth === null
-        ? `Save credentials for ${parseImage(image).registry} in Settings ▸ Registries.`
+        ? `Check the image name. A private image needs credentials for ${parseImage(image).registry}.`
         : failure?.remedy
     const message = `The image ${image} could not be pulled: ${reason.replace(/\.$/, '')}.`
     return new AppError('image.unresolved', message, {
       cause,
       details: { engine: reason },
       ...(hint !== undefined && { hint }),
+      ...getPullFixes(failure),
     })
   }
   // `engineRequest` would replace the message of a 404, which can also mean a missing platform or denied access.

@@ -4,6 +4,7 @@ import { appendFile, chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
+import { optionFix } from '../../../shared/fix.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { hostAndPort } from '../dockerEndpoints/endpoint.ts'
@@ -203,7 +204,8 @@ export function getHostKeyError(
       `The host key of ${address} does not match the expected fingerprint (${target.pinned}).`,
       {
         details,
-        hint: 'Find out why the key changed. If the change is expected, enter the new fingerprint in the connection settings.',
+        hint: 'Find out why the key changed. If the change is expected, use the new fingerprint.',
+        fixes: [optionFix('hostKey')],
       },
     )
   if (verdict.kind === 'unknown' && target.pinned === null)

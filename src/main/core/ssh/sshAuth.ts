@@ -390,7 +390,7 @@ function createLogin(
           'ssh.authFailed',
           `${hop.host} closed the connection after Swarmdeck tried ${keys} SSH keys.`,
           {
-            hint: 'Set the key with IdentityFile in ~/.ssh/config. You can also choose a key file in the connection settings.',
+            hint: 'Set the key with IdentityFile in ~/.ssh/config, or use a key file.',
             details: { hop: context.index, keys },
           },
         )
@@ -435,8 +435,7 @@ function collapseAgentKeys(tried: readonly string[]): readonly string[] {
 const formatPrompts = ({ prompts }: Pick<AuthPrompt, 'prompts'>): string =>
   `“${prompts.map(({ text }) => text.replace(/[:\s]+$/, '')).join(', ')}”.`
 
-const noCredentialsHint =
-  'Start an SSH agent and add a key (ssh-add). You can also choose a key file or a password in the connection settings.'
+const noCredentialsHint = 'Start an SSH agent and add a key (ssh-add), or use a key file.'
 
 /** Returns a hint if the server accepts interactive login but the user could not be prompted. */
 const hintFor = (hop: SshHop, wasNotPrompted: boolean): string | null =>

@@ -14,5 +14,5 @@ export const mayIndicateRestart = ({ code }: { readonly code: ErrorCode }): bool
 
 export const restartingError = (name = 'the manager'): AppError =>
   new AppError('docker.notRunning', `Docker on ${name} is restarting.`, {
-    hint: 'Wait a moment. Swarmdeck will retry automatically.',
+    hint: 'Wait a moment for it to start.',
   })

@@ -166,6 +166,12 @@ for (const shell of ['dash', 'busybox sh'])
       expect(sh('cat a; stat -c %a a; readlink link; ls -A')).toBe('new\n2751\na\na\nlink')
     })
 
+    test('keeps a hard link', async () => {
+      const { edit, sh } = createVolume(shell, 'echo older >a; ln a b')
+      await edit('/a', 'new\n')
+      expect(sh('cat b; stat -c %h a; ls -A')).toBe('new\n2\na\nb')
+    })
+
     test('notices a change that keeps the size and time', async () => {
       const { edit, sh } = createVolume(shell, 'echo old >a; touch -d @1 a')
       await expect(edit('/a', 'new', 'echo odd >a; touch -d @1 a')).rejects.toMatchObject({

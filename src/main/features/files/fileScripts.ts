@@ -72,7 +72,7 @@ enter "$path"; true <. || exit
 exec tar -cf - -C .. "./\${PWD##*/}"`,
 
   // Takes the SHA-256 of the old and the new content, and reads the new content from stdin.
-  // A mounted file cannot be replaced. It is overwritten once all data has arrived, and without freeing its
+  // A mounted or hard-linked file cannot be replaced. It is overwritten once all data has arrived, and without freeing its
   // blocks first, so that the old content can be put back on a full disk.
   save: `
 need sha256sum mktemp dd; resolve "$path"; regular "$real"
@@ -80,7 +80,7 @@ new= old=
 trap 'rm -f "$new" "$old"' EXIT; trap 'exit 1' HUP TERM PIPE
 expect() { sum=$(sha256sum <"$1") || exit; [ "\${sum%% *}" = "$2" ] || exit "$3"; }
 overwrite() { cat "$1" 1<>"$real" && dd if=/dev/null of="$real" bs=1 seek="$(stat -c %s "$1")" conv=fsync; }
-if has_mount "$real"; then
+if has_mount "$real" || [ "$(stat -c %h "$real")" -gt 1 ]; then
   old=$(mktemp /dev/shm/.swarmdeck-XXXXXX) && new=$(mktemp /dev/shm/.swarmdeck-XXXXXX) && cat "$real" >"$old" || exit
 else new=$(mktemp "\${real%/*}/.swarmdeck-XXXXXX") || exit; fi
 dd of="$new" bs=65536 conv=fsync || exit

@@ -4,6 +4,7 @@ import { pipeline, type Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { optionFix } from '../../../shared/fix.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import { createTarStream } from '../../core/docker/tar.ts'
@@ -15,10 +16,9 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { startBuild, startPush } from '../../core/docker/api/builds.ts'
 import { createBuildMask, type BuildValues } from './buildMask.ts'
 import type { BuildProgress } from './buildProgress.ts'
-import { BUILD_NODE_HINT } from './chooseBuildNode.ts'
 import type { BuildSession } from './session/buildSession.ts'
 import type { UploadOptions } from './session/contextUpload.ts'
-import { classifyPullFailure } from '../../core/images/pullFailure.ts'
+import { classifyPullFailure, needsCredentials } from '../../core/images/pullFailure.ts'
 
 const streamMessage = z.looseObject({
   stream: z.string().nullish(),
@@ -197,10 +197,12 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
   if (registryError !== null) return registryError
   if (/no space left on device/i.test(`${text} ${step?.output.join(' ') ?? ''}`))
     return new AppError('build.failed', `The build failed because the disk of ${node} is full.`, {
-      hint: `Free up space on the Images page. ${BUILD_NODE_HINT}`,
+      hint: 'Free up space there, for example by removing the build cache.',
+      fixes: [{ kind: 'shell', command: 'docker builder prune --all', node }, optionFix('buildNode')],
     })
   const killed = /(?:exit code: 137|signal: killed)$/.test(text) && {
-    hint: `The step was killed on ${node}, probably because memory ran out. Add swap, or build on a node with more memory. ${BUILD_NODE_HINT}`,
+    hint: `The step was killed on ${node}, probably because memory ran out. Add swap, or build on a node with more memory.`,
+    fixes: [optionFix('buildNode')],
   }
   if (step === null) return new AppError('build.failed', `The build failed: ${text}.`, { ...killed })
   const [, number = '', instruction = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
@@ -208,19 +210,15 @@ function buildError(reason: string, step: BuildProgress['failed'], node: string)
   const cause = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
   const status = step.first === null ? undefined : /exit code: \d+/.exec(text)?.[0].replace(':', '')
   const failure = status === undefined ? 'failed' : `failed with ${status}`
-  const hint =
-    step.output.length === 0 ? findPullHint(text) : `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}`
+  const output = step.output.length > 0 && { hint: `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}` }
+  const denied = needsCredentials(classifyPullFailure(text)) && {
+    hint: 'The base image’s registry needs credentials.',
+    fixes: [optionFix('buildCredentials')],
+  }
   return new AppError('build.failed', `${stepLabel} ${failure}: ${cause}.`, {
-    details: { step: number, instruction, output: step.output },
-    ...(killed || (hint !== undefined && { hint })),
+    details: { step: number, instruction, output: step.output, isHintOutput: !killed && Boolean(output) },
+    ...(killed || output || denied),
   })
-}
-
-function findPullHint(text: string): string | undefined {
-  const kind = classifyPullFailure(text)?.kind
-  return kind === 'denied' || kind === 'rateLimit'
-    ? 'Add credentials for the base image’s registry in Settings ▸ Registries.'
-    : undefined
 }
 
 /** Returns an error if a base image's registry was unreachable, and null for any other failure. */

@@ -1,9 +1,8 @@
 import { AppError } from '../../../shared/errors.ts'
+import { optionFix } from '../../../shared/fix.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { GIB } from '../../../shared/util/unitSizes.ts'
-
-export const BUILD_NODE_HINT = 'To choose another node, change the setting “Build node”.'
 
 export interface BuilderCriteria {
   /** The ID or hostname of the build node that the user chose. If empty, Swarmdeck chooses a node. */
@@ -67,7 +66,8 @@ export const hasSamePlatform = (a: SwarmNode, b: SwarmNode): boolean =>
 export const buildNodeError = (name: string, problem: string): AppError =>
   new AppError('input.invalid', `The build node ${name} ${problem}.`, {
     field: 'buildOn',
-    hint: BUILD_NODE_HINT,
+    hint: 'Build on another node.',
+    fixes: [optionFix('buildNode')],
   })
 
 /** Multiplies free CPU cores by free memory, because a build needs both. Returns 0 if unknown. */

@@ -2,6 +2,7 @@
 // requests count against Docker Hub's pull rate limit.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { optionFix } from '../../../shared/fix.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { isLoopbackHost } from '../../../shared/util/loopback.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
@@ -201,6 +202,7 @@ async function authorize(
 const accessDeniedError = (registry: string, credentials: RegistryAuthConfig | null): AppError =>
   credentials === null
     ? new AppError('registry.refused', `${registry} requires credentials.`, {
-        hint: 'Add credentials in Settings ▸ Registries.',
+        hint: 'Save credentials for the registry.',
+        fixes: [optionFix('registryCredentials')],
       })
     : new AppError('registry.refused', `${registry} rejected your credentials.`)

@@ -116,7 +116,14 @@ export const asDataLoss = (problem: Problem, risk: Partial<DataRisk> = {}): Prob
   ...problem,
   harm: {
     kind: 'dataLoss',
-    risk: { service: problem.item ?? '', volumes: [], text: problem.message, detail: problem.hint, ...risk },
+    risk: {
+      service: problem.item ?? '',
+      volumes: [],
+      text: problem.message,
+      detail: problem.hint,
+      ...(problem.fixes && { fixes: problem.fixes }),
+      ...risk,
+    },
   },
 })
 

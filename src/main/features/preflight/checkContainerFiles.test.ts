@@ -294,13 +294,19 @@ it.each<[string, Scenario]>([
 })
 
 it.each([
-  [['A /app/public/uploads/1/a'], '--choose services.web.dataFolders=keep:/app/public/uploads '],
-  [['A /app/out', 'A /app/out/1/a.db'], 'keep:/app/out '],
-  [['A /app/public/a.jpg'], 'keep:/app/public '],
+  [
+    ['A /app/public/uploads/1/a'],
+    { id: 'services.web.dataFolders', way: 'keep', text: '/app/public/uploads' },
+  ],
+  [['A /app/out', 'A /app/out/1/a.db'], { text: '/app/out' }],
+  [['A /app/public/a.jpg'], { text: '/app/public' }],
   [['A /app/prisma/dev.db'], '/app/prisma/dev.db is beside the code'],
   [['A /app/notes.txt'], '/app/notes.txt is beside the code'],
 ])('names the remedy for %o', async (files, remedy) => {
-  expect((await check(files, code)).problems[0]?.hint).toContain(remedy)
+  const [problem] = (await check(files, code)).problems
+  expect(problem).toMatchObject(
+    typeof remedy === 'string' ? { hint: expect.stringContaining(remedy) } : { fixes: [remedy] },
+  )
 })
 
 it.each([

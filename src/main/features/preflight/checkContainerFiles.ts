@@ -5,7 +5,6 @@ import { listMarked } from '../../../shared/storage/classifyMount.ts'
 import { DATA_FOLDERS_CHOICE } from '../../../shared/storage/dataFolders.ts'
 import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
@@ -249,7 +248,10 @@ function describeFiles(files: readonly FoundFile[], all: readonly FoundFile[], f
   const folders = [...new Set(files.flatMap(({ folder }) => folder ?? []))]
   const loose = files.filter(({ folder }) => folder === null).map((each) => withoutLogSuffix(each.path))
   const key = name.slice((before.Labels?.[STACK_LABEL] ?? '').length + 1)
-  const choice = shellQuote(`services.${key}.${DATA_FOLDERS_CHOICE}=keep:${folders.join(',')}`)
+  const text = folders.join(',')
+  const id = `services.${key}.${DATA_FOLDERS_CHOICE}`
+  const choice = { kind: 'choice', id, way: 'keep', text, label: `Keep ${formatList(folders)}` } as const
+  const canChoose = !mount && folders.length > 0 && target !== '/'
   const hints = mount
     ? [
         `To have them copied, deploy the project with a local volume at ${target}, a storage node, and a task history of at least 3. You can move the volume to a share afterward.`,
@@ -258,7 +260,7 @@ function describeFiles(files: readonly FoundFile[], all: readonly FoundFile[], f
         folders.length > 0 &&
           (target === '/'
             ? `To keep them, mount a named volume at ${formatList(folders)} and deploy the project, which copies them.`
-            : `Deploy the project with --choose ${choice} to copy them into a volume. Or choose “Change choices”, open “Automatic changes”, and enter ${folders.join(',')} under “Folders to keep”.`),
+            : `To copy them into a volume, deploy the project with ${text} as its “Folders to keep”.`),
         loose.length > 0 &&
           `${loose[0]} is beside the code, so it cannot have its own volume. Move it to a new folder in the container, such as ${posix.join(posix.dirname(loose[0] ?? ''), 'data')}, make the app use that path, and deploy again.`,
       ]
@@ -269,5 +271,5 @@ function describeFiles(files: readonly FoundFile[], all: readonly FoundFile[], f
       .filter(Boolean)
       .join(' '),
   )
-  return [asDataLoss(problem)]
+  return [asDataLoss({ ...problem, ...(canChoose && { fixes: [choice] }) })]
 }

@@ -1,27 +1,27 @@
 // Checks that the nodes can get a service's image.
 import { withoutDigest } from '../../../shared/text/strings.ts'
+import { optionFix } from '../../../shared/fix.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { isSpecChange, type ProposedService, type SpecChange } from '../../core/actions/proposal.ts'
-import { classifyPullFailure, isOffline } from '../../core/images/pullFailure.ts'
+import { classifyPullFailure, getPullFixes, isOffline } from '../../core/images/pullFailure.ts'
 import { findEligibleNodes, maxTasksPerNode, nodeNames, replicaCount } from '../services/index.ts'
 import { forEachService, warning, type Facts, type Problem } from './check.ts'
 
 const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20
 const OUTAGE = { kind: 'outage', code: 'image.unresolved' } as const
-const LOGIN_HINT = 'Log in again under Settings ▸ Registries.'
-const KEEP_HINT = 'To deploy your other changes now, choose “Keep running images”.'
+const CREDENTIALS = { fixes: [optionFix('registryCredentials')] }
 
 export const checkImage = forEachService(async (service, facts) => {
   const problem =
     (isSpecChange(service) ? await checkRegistryFailure(service, facts) : null) ??
     (await checkLookup(service, facts))
   return problem !== null && service.canKeepImage === true
-    ? { ...problem, canKeepImage: true, hint: `${problem.hint} ${KEEP_HINT}` }
+    ? { ...problem, canKeepImage: true, fixes: [...(problem.fixes ?? []), optionFix('keepImages')] }
     : problem
 })
 
@@ -105,7 +105,7 @@ async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<
   const location = absent.length > 0 ? `is not on ${namesOf(absent)}` : `may not be on ${namesOf(unknown)}`
   const effect = isOutage ? 'would go down' : startsFirst ? 'may fail to update' : 'may go down'
   const remedy = lookup.isLoginRefused
-    ? LOGIN_HINT
+    ? 'Update the registry’s credentials.'
     : (known?.remedy ?? 'Try again when the registry responds.')
   const problem = warning(
     'plan.imageUnresolved',
@@ -115,7 +115,11 @@ async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<
       ? remedy
       : `${remedy} Until then, keep using ${withoutDigest(resolved)}.`,
   )
-  return isOutage ? { ...problem, harm: OUTAGE } : problem
+  return {
+    ...problem,
+    ...(lookup.isLoginRefused ? CREDENTIALS : getPullFixes(known)),
+    ...(isOutage && { harm: OUTAGE }),
+  }
 }
 
 async function checkLookup(service: ProposedService, facts: Facts): Promise<Problem | null> {
@@ -128,17 +132,25 @@ async function checkLookup(service: ProposedService, facts: Facts): Promise<Prob
     before !== null && parseImage(imageOf(before)).registry === parseImage(image).registry
   const unresolved = (hint: string) => warning('plan.imageUnresolved', name, lookup.warning ?? '', hint)
   if (lookup.isLoginRefused === true)
-    return unresolved(
-      `${hasCredentials ? 'The service will keep its current credentials.' : 'The service will be deployed without these credentials.'} ${LOGIN_HINT}`,
-    )
+    return {
+      ...unresolved(
+        hasCredentials
+          ? 'The service will keep its current credentials.'
+          : 'The service will be deployed without these credentials.',
+      ),
+      ...CREDENTIALS,
+    }
   // A registry gives the same response for a private image and a missing repository, and the service may have
   // credentials that Swarmdeck cannot read.
   if (missing === undefined || (failure?.kind !== 'missing' && hasCredentials)) {
     if (parseImage(image).digest !== null) return null
-    return unresolved(
-      classifyPullFailure(lookup.warning)?.remedy ??
-        'Check the image name and the registry. If the image is private, log in under Settings ▸ Registries.',
-    )
+    const known = classifyPullFailure(lookup.warning)
+    return known
+      ? { ...unresolved(known.remedy), ...getPullFixes(known) }
+      : {
+          ...unresolved('Check the image name and the registry. A private image needs credentials.'),
+          ...CREDENTIALS,
+        }
   }
   if (await isOnAnyNode(service, image, facts))
     return parseImage(image).digest === null
@@ -150,11 +162,12 @@ async function checkLookup(service: ProposedService, facts: Facts): Promise<Prob
     `The tasks of ${name} cannot start: ${missing}.`,
     failure?.kind === 'missing'
       ? 'Check the image name and tag, or push the image.'
-      : 'Check the image name and tag, or push the image. If it is private, log in under Settings ▸ Registries.',
+      : 'Check the image name and tag, or push the image. A private image needs credentials.',
   )
   const replacesTasks =
     isNewImage && replicaCount(after) !== 0 && (await facts.readRunningTasks(service)).length > 0
-  return failure?.kind === 'missing' && replacesTasks ? { ...problem, harm: OUTAGE } : problem
+  if (failure?.kind !== 'missing') return { ...problem, ...CREDENTIALS }
+  return replacesTasks ? { ...problem, harm: OUTAGE } : problem
 }
 
 const listEligibleNodes = ({ name, after }: ProposedService, { state }: Facts): string[] =>

@@ -11,7 +11,7 @@ import { listNodeContainers } from '../storage/index.ts'
 import type { Check, Facts, PortBinding, PortHolders } from './check.ts'
 
 export const CONVERT_HINT =
-  'If this stack replaces the project, choose “Convert to a stack…” on the Stacks page.'
+  'If this stack replaces the project, convert the project on Swarmdeck’s Stacks page, or first run docker compose down, without --volumes.'
 const TIMEOUT_MS = 1000
 const CONCURRENCY = 8
 

@@ -1,5 +1,6 @@
 // Turns the preflight's problems into a refusal, or into the risks that a preview or plan lists.
 import { AppError } from '../../../shared/errors.ts'
+import { ACCEPT_DATA_LOSS, ACCEPT_OUTAGE } from '../../../shared/fix.ts'
 import type { DataRisk, Risks } from '../../../shared/model/data/dataRisk.ts'
 import { planFinding, type PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { Problem } from './check.ts'
@@ -35,11 +36,9 @@ export function assertAccepted(problems: readonly Problem[], consent: Consent): 
   if (first.harm.kind === 'dataLoss' && first.harm.error !== undefined) throw first.harm.error
   const risks = listRisks(refused)
   if (first.harm.kind === 'dataLoss') throw dataAtRiskError(risks.dataRisks ?? [], isRule, risks)
-  const keepHint = refused.some(({ canKeepImage }) => canKeepImage)
-    ? ' In a script, “Keep running images” is resolveImage: "changed".'
-    : ''
   throw new AppError(first.harm.code, summarize(risks.outageRisks ?? []), {
-    hint: `${first.hint}${keepHint} ${isRule ? 'You can also run the action manually.' : 'To continue anyway, confirm the outage (acceptOutage: true).'}`,
+    hint: isRule ? `${first.hint} You can also run the action manually.` : first.hint,
+    fixes: [...(first.fixes ?? []), ...(isRule ? [] : [ACCEPT_OUTAGE])],
     details: { ...risks },
   })
 }
@@ -53,7 +52,8 @@ export function dataAtRiskError(
   return new AppError('data.atRisk', summarize(dataRisks), {
     hint: isRule
       ? `Automation rules never make changes that could lose data. ${advice} You can also run the action manually.`
-      : `${advice} To continue anyway, confirm the data loss (acceptDataLoss: true).`,
+      : advice,
+    fixes: [...(dataRisks[0]?.fixes ?? []), ...(isRule ? [] : [ACCEPT_DATA_LOSS])],
     details: { ...others, dataRisks },
   })
 }

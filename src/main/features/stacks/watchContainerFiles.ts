@@ -33,6 +33,7 @@ function toContainerFilesFinding(
     text: `${name} has files outside a volume`,
     link,
     ...details,
+    ...(risk.fixes && { fixes: risk.fixes }),
   }
 }
 

@@ -1,6 +1,7 @@
 // Generates the OpenAPI 3.1 document from the route table and its zod schemas.
 import { z } from 'zod'
 import { appErrorData } from '../../../shared/errors.ts'
+import { withFixes } from '../../../shared/fix.ts'
 import type { Json } from '../../../shared/util/json.ts'
 import { SchemaCollector } from './openApiSchemas.ts'
 import type { Handler, Route } from './route.ts'
@@ -12,6 +13,7 @@ const errorBody = z.object({
   error: z.string(),
   code: appErrorData.shape.code,
   hint: z.string(),
+  ...withFixes,
   field: z.string().optional(),
   details: z.looseObject({}).optional(),
   data: z.unknown().optional(),

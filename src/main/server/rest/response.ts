@@ -3,6 +3,7 @@
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
+import type { Fix } from '../../../shared/fix.ts'
 import type { DownloadItem } from '../../../shared/model/containers/download.ts'
 import type { Json } from '../../../shared/util/json.ts'
 import { hints } from '../../../shared/errors.ts'
@@ -142,7 +143,13 @@ function toRestHint({ hint, field }: AppError): string {
   return hint === hints['compose.invalid'] ? 'Correct the stack file.' : hint
 }
 
-/** Sends an error as JSON. `field`, `details` and `data` are included only if the error has them. */
+function toRestFix(fix: Fix): string | [] {
+  if (fix.kind === 'override') return `To continue anyway, send ${fix.field}: true.`
+  const keepsImages = fix.kind === 'option' && fix.option === 'keepImages'
+  return keepsImages ? 'To keep the running images, send resolveImage: "changed".' : []
+}
+
+/** Sends an error as JSON. `fixes`, `field`, `details` and `data` are included only if the error has them. */
 export function sendError(
   response: ServerResponse,
   error: AppError & { readonly data?: unknown },
@@ -152,7 +159,8 @@ export function sendError(
     success: false,
     error: error.message,
     code: error.code,
-    hint: toRestHint(error),
+    hint: [toRestHint(error), ...error.fixes.flatMap(toRestFix)].join(' '),
+    ...(error.fixes.length > 0 && { fixes: error.fixes }),
     ...(error.field === undefined ? {} : { field: error.field }),
     ...(error.details === undefined ? {} : { details: error.details }),
     ...(error.data === undefined ? {} : { data: error.data }),

@@ -20,10 +20,11 @@ export class OperationError extends AppError {
   readonly data: unknown
 
   constructor(reason: AppError, operation: Operation, data: unknown) {
-    const { code, message, hint, field, details } = reason
+    const { code, message, hint, fixes, field, details } = reason
     const { evidence } = operation
     super(code, message, {
       hint,
+      fixes,
       details: { ...details, operation: operation.id, ...(evidence !== undefined && { evidence }) },
       ...(field === undefined ? {} : { field }),
     })

@@ -21,6 +21,8 @@ import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
 import { StackFileDiff } from './StackFileDiff.tsx'
 import { withConfirmationName } from './withConfirmationName.ts'
+import { ActionFixes } from './ActionFixes.tsx'
+import { useOverrides } from './useOverrides.tsx'
 import { ActionOriginContext } from './useActionDialog.tsx'
 
 export interface ActionFormProps {
@@ -82,10 +84,16 @@ export interface ActionFormState {
 }
 
 export function ActionForm(props: ActionFormProps) {
+  return (
+    <ActionFixes connectionId={props.connectionId}>
+      <PreviewedForm {...props} />
+    </ActionFixes>
+  )
+}
+
+function PreviewedForm(props: ActionFormProps) {
   const {
     connectionId,
-    actions,
-    redactedActions = actions,
     onTitle,
     onClose,
     onAccepted = onClose,
@@ -97,6 +105,12 @@ export function ActionForm(props: ActionFormProps) {
     afterError,
     hasField = children !== undefined,
   } = props
+  const overrides = useOverrides()
+  const { apply } = overrides
+  const [actions, redactedActions] = useMemo(
+    () => [props.actions.map(apply), (props.redactedActions ?? props.actions).map(apply)],
+    [props.actions, props.redactedActions, apply],
+  )
   const ruleSaver = useSaveAsRule(connectionId, onClose, props.ruleActions ?? redactedActions)
   const { isEditing } = ruleSaver
   const [first] = actions
@@ -227,7 +241,12 @@ export function ActionForm(props: ActionFormProps) {
           </Button>
         ) : undefined
       }
-      afterError={refusal === null ? undefined : afterError?.(refusal)}
+      afterError={
+        <>
+          {overrides.render(refusal, run.reset)}
+          {refusal && afterError?.(refusal)}
+        </>
+      }
       hasField={hasField}
       fields={isFieldsFirst && content}
       risks={
@@ -394,7 +413,9 @@ export function usePreview(
   return {
     preview: merged ?? lastPreview,
     isCurrent: merged !== null,
-    error: failedQuery === undefined ? null : errorData(failedQuery.error),
+    error: failedQuery
+      ? errorData(failedQuery.error)
+      : (previews.find((each) => each.refusal)?.refusal ?? null),
     retry: () => void refetch(),
   }
 }

@@ -1,5 +1,6 @@
 // Shows a health problem of the current node, service or cluster, and how to fix it.
 import type { HealthReason } from '../../../shared/state/cluster.ts'
+import { Fixes } from '../../ui/notice/Fixes.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'
@@ -36,6 +37,7 @@ export function HealthProblemNotice({ kind, id }: FindingNoticeProps) {
       >
         {because !== null && <p>{capitalize(because)}.</p>}
         {remedy}
+        <Fixes fixes={finding.fixes} />
       </AttentionNotice>
     </div>
   )

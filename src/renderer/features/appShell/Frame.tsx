@@ -2,6 +2,7 @@
 import { memo, useEffect, useRef, type ReactNode } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
+import { ActionFixes } from '../actions/ActionFixes.tsx'
 import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/clusterHooks.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
@@ -88,7 +89,9 @@ function ClusterFrame({ connectionId }: { readonly connectionId: string }) {
     <ClusterContext value={store}>
       <ClusterHeader />
       <Sidebar />
-      <Content banner={<ChannelOffer />} />
+      <ActionFixes connectionId={connectionId}>
+        <Content banner={<ChannelOffer />} />
+      </ActionFixes>
     </ClusterContext>
   )
 }

@@ -1,9 +1,7 @@
-// Removes nodes from the swarm. Offers a forced removal if a node cannot be reached.
+// Removes nodes from the swarm.
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { createForceSlots } from './ForceCheckbox.tsx'
 import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
@@ -16,18 +14,7 @@ export interface RemoveNodeDialogProps extends Omit<ActionDialogProps, 'actions'
 }
 
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
-  const form = useFormState({ initial: { force: requested[0].force ?? false } })
-  const { force } = form.values
-  const actions = useMemo<readonly [RemoveNodeAction, ...RemoveNodeAction[]]>(() => {
-    const [first, ...rest] = withSelectedNodes(requested)
-    return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
-  }, [requested, force])
-  const forceSlots = createForceSlots({
-    force,
-    onChange: form.field('force').onChange,
-    label: 'Remove it by force',
-    consequence: 'The node will be removed from the swarm, but will still consider itself a member.',
-  })
+  const actions = useMemo(() => withSelectedNodes(requested), [requested])
   const title = useNodeActionTitle(common.connectionId, actions)
   return (
     <ActionForm
@@ -35,11 +22,7 @@ export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDi
       actions={actions}
       confirm={title}
       provisional={title}
-      hasField={false}
-      afterError={forceSlots.afterError}
       renderDetails={({ preview }) => <DrainPlacementTable placements={preview?.places ?? []} />}
-    >
-      {({ refusal }) => forceSlots.inForm(refusal)}
-    </ActionForm>
+    />
   )
 }

@@ -4,6 +4,7 @@ import { render, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it, vi } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
+import { overrideFix } from '../../../shared/fix.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ActionPreview, Operation } from '../../../shared/state/operation.ts'
@@ -93,7 +94,9 @@ function open(
 }
 const button = (name: string) => screen.findByRole('button', { name })
 const refused = (code: 'swarm.quorumAtRisk' | 'nodeLink.none' | 'swarm.lastManager', forcible: boolean) =>
-  new AppError(code, 'This would break it.', { details: forcible ? { forcible } : {} })
+  new AppError(code, 'This would break it.', {
+    fixes: forcible ? [overrideFix('force', 'Continue by force')] : [],
+  })
 
 describe('demoting', () => {
   const demotion: ActionInput = { kind: 'node.role', node: 'n3', role: 'worker', from: 'manager' }
@@ -104,7 +107,7 @@ describe('demoting', () => {
     })
     expect(await screen.findByText('This would break it.')).toBeVisible()
     expect(await button('Demote n3')).toBeDisabled()
-    const force = screen.getByRole('checkbox', { name: 'Demote anyway' })
+    const force = screen.getByRole('checkbox', { name: 'Continue by force' })
     expect(force).not.toBeChecked()
     await userEvent.click(force)
     const confirm = await button('Demote node3')
@@ -210,7 +213,7 @@ describe('removing', () => {
       if (action.kind !== 'node.remove' || action.force !== true) throw refused('nodeLink.none', true)
       return preview({ title: 'Remove node3?', confirm: 'Remove node3', typedName: 'node3' })
     })
-    await userEvent.click(await screen.findByRole('checkbox', { name: 'Remove it by force' }))
+    await userEvent.click(await screen.findByRole('checkbox', { name: 'Continue by force' }))
     await userEvent.type(await screen.findByRole('textbox', { name: 'Type node3 to confirm' }), 'node3')
     await userEvent.click(await button('Remove node3'))
     await waitFor(() => expect(dialog.run).toHaveBeenCalled())

@@ -4,6 +4,7 @@ import { IconChevronDown, IconChevronUp } from '@tabler/icons-react'
 import { Fragment, useState } from 'react'
 import { Link } from 'react-router'
 import { capitalize } from '../../../shared/text/strings.ts'
+import { Fixes } from '../../ui/notice/Fixes.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -179,7 +180,7 @@ function Title({ line: { text, subject, isVerbatim, downSince } }: LineProps) {
   )
 }
 
-function Details({ line: { details, evidence, at } }: LineProps) {
+function Details({ line: { details, evidence, fixes, at } }: LineProps) {
   return (
     <>
       {at === undefined ? (
@@ -189,6 +190,7 @@ function Details({ line: { details, evidence, at } }: LineProps) {
           <RelativeTime at={at} suffix="ago" />, {details.join(' ')}
         </p>
       )}
+      <Fixes fixes={fixes} />
       <Evidence text={evidence} />
     </>
   )

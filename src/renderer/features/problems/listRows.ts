@@ -23,6 +23,7 @@ export interface ListLine {
   /** The explanation and the fix. */
   readonly details: readonly string[]
   readonly evidence?: Problem['evidence']
+  readonly fixes?: Problem['fixes']
   readonly steps: readonly Step[]
   readonly downSince?: Problem['downSince']
   /** Set if the user can dismiss the line by its ID. `review` dismisses it for all users. */
@@ -130,6 +131,7 @@ function toLine(problem: Finding, status: Status, connectionId: string): ListLin
     subject: link?.kind === 'node' || link?.kind === 'service' ? { ...link, kind: link.kind } : null,
     details: [because, remedy, host && `Reported by ${host}`].flatMap((each) => each ?? []),
     evidence,
+    fixes: problem.fixes,
     steps: listSteps(problem, connectionId),
     downSince,
   }

@@ -33,6 +33,13 @@ it.each([
   expect(mountInWeb(text).files[0]?.text).toContain('\n      - team:/data\n')
 })
 
+it.each(['a:/data', '"./a:/data/:ro"', '/data', '{ type: tmpfs, target: /data }'])(
+  'refuses the path of the mount %s',
+  (mount) => {
+    expect(() => mountInWeb(`services:\n  web:\n    volumes: [${mount}]\n`)).toThrow('already has a mount')
+  },
+)
+
 it('adds the mount to an inline service', () => {
   const { files } = mountInWeb('services:\n  web: &web { image: a }\n')
   expect(files[0]?.text).toContain('web: &web { image: a, volumes: ["team:/data"] }\n')

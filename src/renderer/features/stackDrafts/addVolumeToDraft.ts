@@ -1,6 +1,10 @@
 // Adds a volume to a stack's draft when the user opens the stack editor from the Storage page.
 import type { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
+import { plainOf } from '../../../shared/yaml/yamlNodes.ts'
+import { YamlFile } from '../../../shared/yaml/yamlFile.ts'
+import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
+import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { passwordVariable, volumeEntry } from '../../../shared/storage/shareOptions.ts'
@@ -67,6 +71,18 @@ export async function draftWithVolume(
   return { ...draft, isUnedited: false, source: sourceWithVolume(draft.source, volume, mount) }
 }
 
+const listTargets = (source: StackSource, service: string): string[] =>
+  source.compose.flatMap((path) => {
+    const root = plainOf(new YamlFile(path, findSourceFile(source, path)?.text ?? '').root)
+    return listOf(getPath(root, 'services', service, 'volumes')).map((mount) =>
+      cleanPath(
+        typeof mount === 'string'
+          ? (/:(\/[^:]*)/.exec(mount)?.[1] ?? mount)
+          : textOf(getPath(mount, 'target')),
+      ),
+    )
+  })
+
 /** Declares the volume in the first Compose file, and mounts it in the first file that has the service. */
 export function sourceWithVolume(
   source: StackSource,
@@ -87,6 +103,10 @@ export function sourceWithVolume(
     )
   const withEntry = withPassword(withText(source, firstComposePath, declared), volume, variable)
   if (mount === null) return withEntry
+  if (listTargets(source, mount.service).includes(cleanPath(mount.target)))
+    throw new AppError('input.invalid', `${mount.service} already has a mount at this path.`, {
+      field: 'target',
+    })
   for (const path of source.compose) {
     const text = findSourceFile(withEntry, path)?.text ?? ''
     const mounted = withMount(text, mount.service, volume.name, mount.target, volume.noCopy)

@@ -2,6 +2,7 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
+import { overrideFix } from '../../../shared/fix.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { share } from '../../../shared/model/data/networkShare.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/data/volume.ts'
@@ -122,7 +123,9 @@ it('offers to allow an overlap only after it is refused', async () => {
       'volumes.image': () => ({ image: 'busybox' }),
       'actions.preview': ({ action }: { readonly action: ActionInput }) => {
         if ('allowOverlap' in action) throw new AppError('input.invalid', 'Another error.')
-        throw new AppError('input.invalid', 'Mixed.', { field: 'allowOverlap' })
+        throw new AppError('input.invalid', 'Mixed.', {
+          fixes: [overrideFix('allowOverlap', 'Allow an overlap')],
+        })
       },
     },
   })

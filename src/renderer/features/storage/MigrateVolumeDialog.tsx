@@ -32,7 +32,7 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
   const context = { volume, profile, services, image: imageQuery.data?.image ?? '' }
   const suggested = suggestMigration(context)
   const form = useFormState({ initial: suggested, suggested })
-  const { name, image, unpin, allowOverlap } = form.values
+  const { name, image, unpin } = form.values
   const { action, folder, isInPlace, needsSourceNode, unpinnable } = draftMigration(context, form.values)
   const willCopy = action.copy
   const nameError =
@@ -81,12 +81,6 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
               {...form.text('folder')}
               error={folder === null ? INVALID_FOLDER : undefined}
               spellCheck={false}
-            />
-          )}
-          {(allowOverlap || refusal?.field === 'allowOverlap') && (
-            <Checkbox
-              label="Allow an overlap with another volume’s folder"
-              {...form.checkbox('allowOverlap')}
             />
           )}
           {Boolean(folder) && (

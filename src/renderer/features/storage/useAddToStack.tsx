@@ -54,35 +54,36 @@ function AddToStackDialog({ connectionId, volume, newFolder, stacks, control }: 
   const navigate = useNavigate()
   const form = useFormState<{ stack: string; service: string | null; target: string }>({
     initial: { stack: newStackValue, service: null, target: '/data' },
+    toFieldErrors: ({ field, message }) => (field === 'target' ? { target: message } : null),
   })
   const { stack, service, target } = form.values
   const addsMount = stack === newStackValue || service !== null
   const path = containerPath.safeParse(target)
   const open = async (_: unknown, signal: AbortSignal) => {
-    await newFolder?.create(newFolder.name, signal)
     const mount = path.success && addsMount ? { service: service ?? '', target: path.data } : null
+    const isNew = stack === newStackValue
+    const draft = drafts.open(stackDraftKey(connectionId, isNew ? null : stack))
+    const addToDraft = async (added: VolumeForFile) => {
+      await draft.load()
+      return draftWithVolume(
+        { client, queries, connectionId, stack, existingDraft: draft.get().value },
+        added,
+        mount,
+      )
+    }
+    // A refusal must not leave the folder behind.
+    if (!isNew) await addToDraft(volume)
+    await newFolder?.create(newFolder.name, signal)
     const { options } = volume
     // If the user may not run the test, assume the Linux default, root_squash.
     const noCopy =
       addsMount &&
       volumeKind('local', options) === 'nfs' &&
       (await client.volumes.needsNoCopy({ connectionId, options }).catch(() => true))
-    const isNew = stack === newStackValue
-    const draft = drafts.open(stackDraftKey(connectionId, isNew ? null : stack))
     const showEditor = () =>
       void navigate(isNew ? address.stackDraft(connectionId) : address.editStack(connectionId, stack))
     if (isNew) await startDraft(draft, newDraftWithVolume({ ...volume, noCopy }, target), showEditor)
-    else {
-      await draft.load()
-      const existingDraft = draft.get().value
-      draft.replace(
-        await draftWithVolume(
-          { client, queries, connectionId, stack, existingDraft },
-          { ...volume, noCopy },
-          mount,
-        ),
-      )
-    }
+    else draft.replace(await addToDraft({ ...volume, noCopy }))
     control.close()
     showEditor()
   }
@@ -122,7 +123,7 @@ function AddToStackDialog({ connectionId, volume, newFolder, stacks, control }: 
           <TextInput
             label="Path in the container"
             {...form.text('target')}
-            error={path.success ? undefined : path.error.issues[0]?.message}
+            error={path.success ? form.errors['target'] : path.error.issues[0]?.message}
             spellCheck={false}
           />
         )}

@@ -59,7 +59,7 @@ export interface ConfirmFormProps {
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
-  /** Shown below the error, for example an option to continue anyway. */
+  /** Shown below the error's place, for example an option to continue anyway. */
   readonly afterError?: ReactNode
   /**
    * Inputs shown above `intro` and `consequences`. Use this for inputs that change that text, so that they do
@@ -179,7 +179,7 @@ export function ConfirmForm({
           {...(errorTitle === undefined ? {} : { title: errorTitle })}
         />
       )}
-      {error !== null && afterError}
+      {afterError}
       {(Boolean(details) || notes.length > 0 || commands.length > 0) && (
         <Details forceOpen={showDetails}>
           {details}

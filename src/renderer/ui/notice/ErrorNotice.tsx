@@ -5,6 +5,7 @@ import type { ReactNode } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { CopyButton } from '../CopyButton.tsx'
 import { StatusGlyph } from '../status/StatusGlyph.tsx'
+import { Fixes } from './Fixes.tsx'
 import classes from './Notice.module.css'
 
 export interface ErrorNoticeProps {
@@ -44,6 +45,7 @@ export function ErrorNotice({
         <p className={classes.title}>{title ?? error.message}</p>
         {title !== undefined && <p className={classes.detail}>{error.message}</p>}
         <p className={classes.detail}>{error.hint}</p>
+        <Fixes fixes={error.fixes} />
         <div className={classes.actions}>
           {onRetry !== undefined && (
             <Button

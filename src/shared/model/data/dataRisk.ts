@@ -1,11 +1,13 @@
 // The harm for which the preflight refuses an action, unless the user accepts it.
 import { z } from 'zod'
+import { withFixes } from '../../fix.ts'
 
 export const dataRisk = z.object({
   service: z.string(),
   volumes: z.array(z.string()),
   text: z.string(),
   detail: z.string(),
+  ...withFixes,
   /** True if setting the update order to stop-first removes the risk. */
   needsStopFirst: z.boolean().optional(),
   /**

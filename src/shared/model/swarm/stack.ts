@@ -405,8 +405,6 @@ export const planFinding = z.object({
   canKeepImage: z.boolean().optional(),
   /** Set if the problem can be fixed by `fileChoices` for these paths. */
   conflicts: z.object({ folder: z.string(), paths: z.array(z.string()), canReplace: z.boolean() }).optional(),
-  /** The choices of the project's translation that the finding offers. */
-  choices: z.array(z.object({ id: z.string(), way: z.string(), label: z.string() })).optional(),
   /** Set if the problem can be fixed by `volume.relocate`. */
   relocate: shareMove.optional(),
   /** Set if the problem can be fixed by creating this volume. */

@@ -32,7 +32,7 @@ export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
       ? `Version ${written} is only for Docker Compose. Swarm supports 3.0 to 3.${LATEST_MINOR_VERSION}.`
       : `Swarm does not support file format version ${written}.`,
     isLegacy
-      ? 'Set the version to "3.8". To convert the whole file for Swarm, select “Translate” in the stack editor.'
+      ? 'Set the version to "3.8". To convert the whole file for Swarm, use swarmdeck up, or “Translate” in the stack editor.'
       : `Set the version to "3.8", or to any version from 3.0 to 3.${LATEST_MINOR_VERSION}.`,
   )
   return { written, minor: null, location: place }

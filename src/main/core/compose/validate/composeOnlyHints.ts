@@ -44,7 +44,7 @@ const serviceHints: Readonly<Record<string, string>> = {
   post_start: notInSwarm,
   pre_stop: notInSwarm,
   profiles:
-    'Swarm has no profiles, so remove the key or the service. To choose which profiles to include, select “Translate” in the stack editor.',
+    'Swarm has no profiles, so remove the key or the service. To choose which profiles to include, use swarmdeck up, or “Translate” in the stack editor.',
   provider: notInSwarm,
   pull_policy: 'Remove this key. Nodes pull missing images automatically.',
   runtime: notInSwarm,

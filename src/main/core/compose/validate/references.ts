@@ -32,7 +32,7 @@ export function checkReferences(
         spanAt(path),
         `The service ${service.name} has no image.`,
         service.ignored.includes('build')
-          ? 'Swarm does not build images, so set “image” for the service. To let Swarmdeck build it, select “Translate” in the stack editor.'
+          ? 'Swarm does not build images, so set “image” for the service. To let Swarmdeck build it, use swarmdeck up, or “Translate” in the stack editor.'
           : 'Set “image” for the service. Swarm does not build images.',
       )
     }

@@ -29,7 +29,7 @@ export function attributeToOffline(error: AppError, endpoint: Endpoint): AppErro
   const isNetworkError = NETWORK_ERRORS.has(error.code) && error.details?.['reason'] !== 'refused'
   if (!isNetworkError || !needsNetwork(endpoint)) return error
   return new AppError(error.code, `This computer is offline. ${error.message}`, {
-    hint: 'Check the network connection. Swarmdeck will reconnect automatically.',
+    hint: 'Check the network connection.',
     details: { ...error.details, offline: true },
     cause: error,
   })

@@ -269,11 +269,11 @@ export function remedyFor(
     return 'Swarmdeck could not inspect the container to confirm this. If the service should run only once, disable its health check.'
   if (lacksBuiltImage(task)) return MISSING_IMAGE_REMEDY
   if (mayLackCredentials(task))
-    return 'Swarm keeps the credentials of the last deploy, even after a restart. If the image is private, send the current ones. To see the registry’s error, pull the image on the Images page.'
+    return 'Swarm keeps the credentials of the last deploy, even after a restart. If the image is private, send the current ones. To see the registry’s error, pull the image on that node.'
   if (isPullFailure(error))
     return (
       classifyPullFailure(error)?.remedy ??
-      'Docker does not report why the pull failed. To see the cause, pull the image on the Images page.'
+      'Docker does not report why the pull failed. To see the cause, pull the image on that node.'
     )
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
     return 'Publish a different port, or stop the process that uses this port.'

@@ -12,7 +12,7 @@ import {
 import { isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { isAvailableManager, forcible } from '../../nodes/index.ts'
+import { isAvailableManager, acceptQuorumRisk, forcible } from '../../nodes/index.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
@@ -141,6 +141,8 @@ function assertNameTyped(
   })
 }
 
+const LEAVE_BY_FORCE = forcible('Leave by force', 'Swarm state that exists only on this node will be lost.')
+
 /** Throws if leaving requires `force`. */
 export function assertSafeToLeave({ name, state }: SwarmMembership, impact: LeaveImpact): void {
   switch (impact.kind) {
@@ -151,7 +153,7 @@ export function assertSafeToLeave({ name, state }: SwarmMembership, impact: Leav
         'swarm.lastManager',
         `${name} is the last manager. If it leaves, the swarm will be deleted.`,
         {
-          details: { ...forcible, workers: impact.workers },
+          ...forcible('Delete the swarm', 'This cannot be undone.', { workers: impact.workers }),
           hint: 'All services, secrets and networks would be lost. Force the node to leave only if you want to delete the swarm.',
         },
       )
@@ -163,7 +165,7 @@ export function assertSafeToLeave({ name, state }: SwarmMembership, impact: Leav
           ? `${name} is a manager. If it leaves, the swarm will still count it as one of ${managers} managers and treat it as offline.`
           : `${name} is a manager. If it leaves, only ${left} of ${managers} managers will be reachable, but quorum requires ${needed}.`,
         {
-          details: { ...forcible, left, managers, needed },
+          ...acceptQuorumRisk({ left, managers, needed }),
           hint: quorum
             ? 'Demote this node first so that it leaves as a worker, or force it to leave.'
             : 'Add a manager or bring an unreachable manager back online, then demote this node. Force the node to leave only if you accept losing quorum.',
@@ -173,13 +175,13 @@ export function assertSafeToLeave({ name, state }: SwarmMembership, impact: Leav
     case 'unknown':
       if (state === 'locked') {
         throw new AppError('swarm.locked', `The swarm on ${name} is locked.`, {
-          hint: 'Unlock the swarm first, or force this node to leave. A forced leave discards any swarm state that exists only on this node.',
-          details: forcible,
+          hint: 'Unlock the swarm first.',
+          ...LEAVE_BY_FORCE,
         })
       }
       throw new AppError('swarm.quorumAtRisk', `${name} is a manager of a swarm that has no leader.`, {
-        hint: 'Bring the other managers back online first, or force this node to leave. A forced leave discards any swarm state that exists only on this node.',
-        details: forcible,
+        hint: 'Bring the other managers back online first.',
+        ...LEAVE_BY_FORCE,
       })
   }
 }

@@ -7,7 +7,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { forcible } from '../roles/quorum.ts'
+import { acceptQuorumRisk } from '../roles/quorum.ts'
 import { readAdvertisedAddress } from './advertisedAddresses.ts'
 import { probeRoutes } from './probeRoutes.ts'
 import { startProbers } from './startProbers.ts'
@@ -83,7 +83,7 @@ export async function preparePromotion(
     `${formatList(blocked.map(({ hostname }) => hostname))} cannot reach ${target.hostname} on 2377/tcp, so ${target.hostname} would not work as a manager. ${failure}`.trim(),
     {
       hint: `Open the port to the other nodes, on ${target.hostname} and in your hosting provider’s firewall. For example: sudo ufw allow proto tcp from ${blocked[0].address} to any port 2377`,
-      details: forcible,
+      ...acceptQuorumRisk(),
     },
   )
 }

@@ -98,7 +98,11 @@ function hasDuplicate(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
 
 const createUnreachableError = ({ hostname }: SwarmNode, error: AppError, leaveLocation: string): AppError =>
   new AppError(error.code, `Swarmdeck cannot send the leave command to ${hostname}. ${error.message}`, {
-    hint: `Fix the connection to the node and try again, or remove the node by force. After a forced removal, the node will consider itself a member until you run docker swarm leave ${leaveLocation}.`,
-    details: { ...error.details, ...forcible },
+    hint: 'Fix the connection to the node, and try again.',
+    ...forcible(
+      'Remove it by force',
+      `The node will consider itself a member until you run docker swarm leave ${leaveLocation}.`,
+      error.details,
+    ),
     cause: error,
   })

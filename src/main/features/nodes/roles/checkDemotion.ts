@@ -8,7 +8,7 @@ import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import { isAvailableManager, simulateDemotion, forcible } from './quorum.ts'
+import { isAvailableManager, simulateDemotion, acceptQuorumRisk } from './quorum.ts'
 import type { RoleAction } from './rolePreview.ts'
 
 const NODE_TIMEOUT_MS = 10_000
@@ -44,7 +44,7 @@ export async function checkDemotion(
     `Demoting ${leaving.hostname} would break the quorum: ${names} ${isolated.length === 1 ? 'has' : 'have'} no record of the other managers.`,
     {
       hint: `First demote ${names}, then promote ${isolated.length === 1 ? 'that node' : 'those nodes'} again.`,
-      details: forcible,
+      ...acceptQuorumRisk(),
     },
   )
 }

@@ -1,5 +1,6 @@
 // Computes the quorum before and after a demotion.
 import { AppError } from '../../../../shared/errors.ts'
+import { overrideFix } from '../../../../shared/fix.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -64,8 +65,14 @@ export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demoti
   }
 }
 
-/** Add this to an error's details to let the UI offer a retry with `force`. */
-export const forcible = { forcible: true } as const
+/** The part of an error that offers `force`. Scripts read `details.forcible`. */
+export const forcible = (label: string, consequence: string, details: AppError['details'] = {}) => ({
+  details: { ...details, forcible: true },
+  fixes: [overrideFix('force', label, consequence)],
+})
+
+export const acceptQuorumRisk = (details?: AppError['details']) =>
+  forcible('Accept the risk of losing quorum', 'The swarm may become unable to accept any changes.', details)
 
 /**
  * Throws AppError `swarm.quorumAtRisk` if the demotion would break the quorum, unless `force`
@@ -92,8 +99,8 @@ export function guardQuorum(
     {
       hint: isUnknown
         ? `Wait until ${names} ${unavailable.length === 1 ? 'is' : 'are'} ready again.`
-        : `Bring ${names} back online first, or promote another node. Forcing the change may leave the swarm unable to accept any changes.`,
-      details: { ...forcible, managers: after.managers, answering: after.reachable, needed: after.needed },
+        : `Bring ${names} back online first, or promote another node.`,
+      ...acceptQuorumRisk({ managers: after.managers, answering: after.reachable, needed: after.needed }),
     },
   )
 }

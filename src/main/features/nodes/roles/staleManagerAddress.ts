@@ -2,6 +2,7 @@
 // address, Docker still tells new managers to connect to the old address. Adding a manager would then break
 // the quorum. This module detects the stale address before a manager is added.
 import { AppError } from '../../../../shared/errors.ts'
+import { acceptQuorumRisk } from './quorum.ts'
 import type { OldAddress } from '../../../../shared/model/swarm/swarm.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -60,6 +61,6 @@ export function assertNoStaleAddress(stale: readonly OldAddress[]): void {
   throw new AppError(
     'swarm.oldAddress',
     `${name} has moved to ${hostOf(currentAddress)} but still advertises its old address, ${hostOf(raftAddress)}. A new manager would be unable to connect, and the swarm would lose its quorum.`,
-    { details: { forcible: true, nodeId: first.nodeId } },
+    acceptQuorumRisk({ nodeId: first.nodeId }),
   )
 }

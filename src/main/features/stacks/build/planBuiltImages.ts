@@ -1,5 +1,6 @@
 // Plans which of a stack's images must be built, and which must be copied to more nodes.
 import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { optionFix } from '../../../../shared/fix.ts'
 import { BUILD_NODE_CHOICE, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
@@ -146,7 +147,8 @@ const describeReuse = ({ services, settings }: ImageBuild): PlanFinding => ({
   severity: 'note',
   code: 'plan.buildReused',
   message: `“${settings.pull ? 'pull' : 'no_cache'}” applies only to a new build, and the files of ${formatList(services)} are already built.`,
-  hint: 'To build them again, select “Rebuild with fresh base images”.',
+  hint: '',
+  fixes: [optionFix('rebuild')],
   item: null,
   place: null,
 })

@@ -278,6 +278,7 @@ export function blockedError({ plan }: PendingPlan): AppError {
   const more = errors.length > 1 ? ` And ${errors.length - 1} more.` : ''
   return new AppError('stack.blocked', `${plan.stack} cannot be deployed: ${first?.message ?? ''}${more}`, {
     ...(first?.hint ? { hint: first.hint } : {}),
+    fixes: first?.fixes,
     details: { findings: errors },
   })
 }

@@ -1,6 +1,7 @@
 // Gives a project's services their routes through Traefik. Each plan takes the domains from the stack's last revision
 // and not from its files, so that a rollback, a new commit and another clone all keep them.
 import { getProxyNetwork, portKey } from '../../../../shared/apps/appAddress.ts'
+import { optionFix } from '../../../../shared/fix.ts'
 import { readProjectRecord, type ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
@@ -49,14 +50,17 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
   const stored = readStoredRoutes(planning) ?? record.routes
   const routes = mergeChanges(stored, planning)
   const services = file.services.filter(({ name }) => Object.hasOwn(routes, name))
-  const findings = Object.entries(routes).flatMap(([key, { domains }]) =>
+  const findings = Object.entries(routes).flatMap(([key, { domains }]): PlanFinding | [] =>
     services.some(({ name }) => name === key)
       ? []
-      : domainFinding(
-          'warning',
-          `${formatList(domains)} will not work, because these files have no service ${key}.`,
-          'Give the domain to another service, or remove it, under “Address”.',
-        ),
+      : {
+          ...domainFinding(
+            'warning',
+            `${formatList(domains)} will not work, because these files have no service ${key}.`,
+            'Give the domain to another service, or remove it.',
+          ),
+          fixes: [optionFix('domain')],
+        },
   )
   for (const service of file.services) {
     const { domains = [], port = 0 } = Object.hasOwn(routes, service.name) ? {} : (stored[service.name] ?? {})
@@ -167,9 +171,9 @@ async function chooseProxy(
     const problem = domainFinding(
       hasNewDomain ? 'error' : 'warning',
       'A domain needs the Traefik reverse proxy, which this swarm does not run.',
-      'To set it up, enter an “Email for Let’s Encrypt”.',
+      'Its setup needs an email address for Let’s Encrypt.',
     )
-    return { proxy: null, problem }
+    return { proxy: null, problem: { ...problem, fixes: [optionFix('email')] } }
   }
   const node = state.nodes.get(state.info?.nodeId ?? '')?.hostname ?? ''
   const settings = { node, email, staging: false, redirect: true, domain: '' }

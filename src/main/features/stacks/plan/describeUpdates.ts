@@ -74,6 +74,7 @@ function findDowntime(
     if (!obstacle) return []
     const choice = obstacle === 'mount' &&
       sites.mayOverlap(service, facts) && {
+        kind: 'choice' as const,
         id: overlapChoiceId(key),
         way: 'on',
         label: `Let the tasks of ${key} overlap`,
@@ -84,7 +85,7 @@ function findDowntime(
   const message = `${formatList(down.map(({ label }) => label))} will be briefly down.`
   const hint = [...new Set(down.map(({ remedy }) => remedy))].join(' ')
   return [
-    { ...NOTE, code: 'plan.downtime', message, hint, choices: down.flatMap(({ choice }) => choice || []) },
+    { ...NOTE, code: 'plan.downtime', message, hint, fixes: down.flatMap(({ choice }) => choice || []) },
   ]
 }
 
@@ -118,7 +119,8 @@ function describePortChecks(services: readonly ComparedService[], facts: sites.U
       code: 'plan.portCheck',
       message: `${formatList(labels)} will get a health check${isAssumed ? ', if the image has a shell and no check of its own' : ''}.`,
       hint: 'In an update, the old task runs until the new one listens.',
-      choices: added.map(({ key }) => ({
+      fixes: added.map(({ key }) => ({
+        kind: 'choice',
         id: portCheckChoiceId(key),
         way: 'off',
         label: `Remove the check of ${key}`,

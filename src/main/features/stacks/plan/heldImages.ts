@@ -1,6 +1,7 @@
 // As with Compose, a project's database or broker keeps its image while its `image` line is unchanged. A tag such as
 // `postgres:latest` can move to a version that cannot read the data.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { optionFix } from '../../../../shared/fix.ts'
 import { BROKER_IMAGES, isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
@@ -46,6 +47,6 @@ export const findHeldUpdates = (held: readonly HeldImage[], lookups: ReadonlyMap
     const newest = parseImage(lookups.get(tag)?.image ?? tag).digest
     if ([null, parseImage(image).digest].includes(newest)) return []
     const message = `${name} keeps its image, although ${tag} may have a newer one.`
-    const hint = 'To update it, select “Update databases and brokers”.'
-    return { severity: 'note', code: 'plan.imagesKept', message, hint, item: name, place: null }
+    const fixes = [optionFix('pull')]
+    return { severity: 'note', code: 'plan.imagesKept', message, hint: '', fixes, item: name, place: null }
   })

@@ -1,6 +1,7 @@
 // Checks a deploy plan for problems with names, service modes, secrets, configs and drift. The
 // preflight has the checks that also apply outside a stack.
 import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
+import { optionFix } from '../../../../shared/fix.ts'
 import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
@@ -270,13 +271,16 @@ export function findDrift({ services }: LiveRevisions): PlanFinding[] {
 export function findOrphanedServices(orphans: readonly string[], prune: boolean): PlanFinding[] {
   if (orphans.length === 0 || prune) return []
   return [
-    createFinding(
-      'note',
-      'plan.notInFile',
-      null,
-      `${formatList(orphans)} ${orphans.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${orphans.length === 1 ? 'It' : 'They'} will not be removed.`,
-      'To remove them, select “Remove services not in the file” (the prune option).',
-    ),
+    {
+      ...createFinding(
+        'note',
+        'plan.notInFile',
+        null,
+        `${formatList(orphans)} ${orphans.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${orphans.length === 1 ? 'It' : 'They'} will not be removed.`,
+        '',
+      ),
+      fixes: [optionFix('prune')],
+    },
   ]
 }
 

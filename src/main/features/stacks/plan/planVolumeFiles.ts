@@ -50,7 +50,7 @@ type Unfilled = NonNullable<ProposedService['unfilledVolumes']>[number]
 type Source = Pick<StackSource, 'files' | 'compose' | 'listings'> & {
   readonly folders: ReadonlyMap<string, ProjectFolder>
 }
-type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'choices'>
+type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'fixes'>
 type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
 
 /** A volume that stands for a mounted folder. */
@@ -346,7 +346,12 @@ function checkDigests(volume: FolderVolume, current: readonly string[]): Problem
       ? 'Decide whether deploys update its tracked files. The app’s own files stay either way.'
       : 'If the services need the new files, deploy the project from its folder or repository, or add “:ro” to the folder’s mounts.',
     ...(canChoose && {
-      choices: FOLDER_WAYS.map(({ id, label }) => ({ id: folderChoiceId(volume.folder), way: id, label })),
+      fixes: FOLDER_WAYS.map(({ id, label }) => ({
+        kind: 'choice',
+        id: folderChoiceId(volume.folder),
+        way: id,
+        label,
+      })),
     }),
   }
 }

@@ -204,7 +204,7 @@ describe('the port check', () => {
     expect(first.fields).toEqual(['hostname'])
     expect(first.find('portCheck')).toMatchObject({
       message: 'shop_web (port 80) will get a health check.',
-      choices: [{ id: 'services.web.portCheck', way: 'off' }],
+      fixes: [{ id: 'services.web.portCheck', way: 'off' }],
     })
     expect(checked.fields.join()).not.toMatch(/healthcheck|task-defaults/)
     const second = plan(PLAIN, { image: SHELL, version: 2, live: [first.spec] })
@@ -331,7 +331,7 @@ describe('the init process', () => {
 
 describe('a site with a volume', () => {
   const offers = (web: string, options: Options = {}) =>
-    update(`${web}, ${VOLUME}`, { image: SHELL, ...options }).find('downtime')?.choices
+    update(`${web}, ${VOLUME}`, { image: SHELL, ...options }).find('downtime')?.fixes
 
   it('is offered an overlap only if that ends the downtime', () => {
     expect(offers(PLAIN)).toMatchObject([{ id: 'services.web.overlap', way: 'on' }])

@@ -120,7 +120,7 @@ export function assertNoLostVariables(
   throw new AppError(
     'compose.invalid',
     `These variables from ${deploy} are no longer available: ${names.join(', ')}.`,
-    { hint: `Open the files from ${deploy} in the editor and enter the variables again.` },
+    { hint: `Deploy the files from ${deploy} again, and set these variables.` },
   )
 }
 

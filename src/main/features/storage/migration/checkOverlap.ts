@@ -1,4 +1,5 @@
 import { AppError } from '../../../../shared/errors.ts'
+import { overrideFix } from '../../../../shared/fix.ts'
 import { locationOf } from '../../../../shared/storage/shareLocation.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -51,7 +52,8 @@ export async function checkOverlap(
         `${target} ${address === target ? 'is' : 'contains'} the folder of ${name}, so their files would be mixed.`,
         {
           field: 'allowOverlap',
-          hint: 'Choose a separate folder, or allow the overlap (allowOverlap: true).',
+          hint: 'Choose a separate folder.',
+          fixes: [overrideFix('allowOverlap', 'Allow an overlap with another volume’s folder')],
         },
       )
     warnings.add(

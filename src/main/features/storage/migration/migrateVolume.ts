@@ -4,6 +4,7 @@
 // 3. Switch the services to the new volume, one at a time.
 // 4. Optionally unpin the services, and remove the old volume.
 import { AppError } from '../../../../shared/errors.ts'
+import { ACCEPT_DATA_LOSS } from '../../../../shared/fix.ts'
 import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { lowerFirst } from '../../../../shared/text/strings.ts'
@@ -49,7 +50,8 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const [risk] = plan.dataRisks
   if (risk !== undefined && (action.acceptDataLoss !== true || tools.caller.ruleId !== undefined))
     throw new AppError('data.atRisk', `Nothing was changed. ${risk.text}`, {
-      hint: `${risk.detail} To continue anyway, confirm the data loss (acceptDataLoss: true).`,
+      hint: risk.detail,
+      fixes: [ACCEPT_DATA_LOSS],
       details: { dataRisks: plan.dataRisks },
     })
   await tools.preflight(await proposeMigration(plan, context), context)

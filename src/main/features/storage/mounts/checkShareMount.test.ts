@@ -26,7 +26,16 @@ function server(devices: string[], { nfs3 = [] as string[], writable = true, sil
       return { outcome: 'no-such-export', cause: 'not found', volume: null }
     const folder = /mkdir -p '?\.\/([^ ']+)/.exec(script)?.[1]
     if (folder !== undefined) created.push(`${device.replace(/\/$/, '')}/${folder}`)
-    return { status: script === 'true' || writable ? 0 : 1, output: '' }
+    if (script === 'true' || writable) return { status: 0, output: '' }
+    const { status, stdout } = spawnSync(
+      'sh',
+      [
+        '-c',
+        `cd() { :; }; mkdir() { echo "mkdir: $1: Read-only file system"; false; }; ${script.split('; s=$?')[0]}`,
+      ],
+      { encoding: 'utf8' },
+    )
+    return { status: status ?? 1, output: stdout }
   }
   const check = (device: string, createFolder = false) => {
     const options = { type: device.startsWith('//') ? 'cifs' : 'nfs', device, o: 'addr=nas.test' }
@@ -65,8 +74,17 @@ describe('checkShareTarget', () => {
     },
   )
 
+  it('says why a missing folder cannot be created', { tags: ['posix'] }, async () => {
+    const { check } = server([':/'], { writable: false, silentPort: 111 })
+    await expect(check(':/new', true)).rejects.toMatchObject({
+      message: expect.stringContaining(
+        '“new” does not exist in nas.test:/, and cannot be created (Read-only file system)',
+      ),
+      details: undefined,
+    })
+  })
+
   it.each([
-    ['a read-only parent', server([':/'], { writable: false, silentPort: 111 }), ':/new'],
     ['a CIFS share that does not exist', server(['//nas.test']), '//nas.test/team'],
     ['a path that leaves its parent', server([':/app']), ':/app/../new'],
     ['a silent server', server([':/app'], { silentPort: 2049 }), ':/app'],

@@ -37,6 +37,13 @@ export type RunScript = (
   user?: string,
 ) => Promise<{ readonly status: number; readonly output: string } | MountFailure>
 
+interface NotWritable {
+  readonly kind: 'not-writable'
+  readonly parent: string
+  readonly folder: string
+  readonly reason: string
+}
+
 const CONTAINER_TIMEOUT_MS = 90_000
 const MAX_MISSING_LEVELS = 4
 const PORTMAPPER_PORT = 111
@@ -68,6 +75,13 @@ export async function checkShareMount(
     throw mountError(mounted.cause, { hint: `${NFS_DENIED_REMEDY}.` })
   const fix = mounted.outcome === 'no-such-export' ? await findShareFix(run, options) : null
   if (fix === null) throw mountError(mounted.cause)
+  if (fix.kind === 'not-writable')
+    throw mountError(
+      `the folder “${fix.folder}” does not exist in ${fix.parent}, and cannot be created (${fix.reason})`,
+      {
+        hint: 'Check the path. If it is right, create the folder on the server, or export the share with write access.',
+      },
+    )
   if (fix.kind === 'use-nfs3' || !createFolder) {
     const hint = fix.kind === 'use-nfs3' ? 'Choose NFS version 3.' : 'Create the folder, then try again.'
     throw mountError(describeShareFix(fix), { hint, details: { fix } })
@@ -133,9 +147,9 @@ async function runAsRootOrOwner(
 
 /**
  * Suggests a fix for a share path that was not found: create the folder, or use NFS 3. Returns null if
- * neither would help. Does not change the share.
+ * neither would help, unless the folder is known to be missing. Does not change the share.
  */
-export async function findShareFix(run: RunScript, options: Options): Promise<ShareFix | null> {
+export async function findShareFix(run: RunScript, options: Options): Promise<ShareFix | NotWritable | null> {
   const isNfs = volumeKind('local', options) === 'nfs'
   const isNfs4 =
     isNfs && !/^[23]/.test(mountOption(options, 'nfsvers') ?? mountOption(options, 'vers') ?? '4')
@@ -153,8 +167,12 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
     const folder = segments.slice(segments.length - missingLevels).join('/')
     const parent = parentOptions(options, folder)
     const found = missingLevels === 0 ? null : await runAsRootOrOwner(run, parent, isMissingScript(folder))
-    if (found !== null && 'status' in found)
-      return found.status === 0 ? { kind: 'create-folder', parent: shareAddress(parent) ?? '', folder } : null
+    if (found !== null && 'status' in found) {
+      const missing = { parent: shareAddress(parent) ?? '', folder }
+      if (found.status === 0) return { kind: 'create-folder', ...missing }
+      const reason = found.output.split(': ').at(-1)?.trim() ?? ''
+      return found.status === EXIT_DENIED ? { kind: 'not-writable', ...missing, reason } : null
+    }
     if (triesNfs3 && 'status' in (await run(asNfs3(parent), 'true'))) return { kind: 'use-nfs3' }
   }
   return null
@@ -172,7 +190,7 @@ export const describeShareFix = (fix: ShareFix): string =>
  * create a temporary folder.
  */
 const isMissingScript = (folder: string): string =>
-  `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && mkdir "$p" && rmdir "$p"`
+  `cd ${mountPoint} && [ ! -e ${shellQuote(`./${folder}`)} ] && p=.swarmdeck-test-$(hostname) && { mkdir "$p" || exit ${EXIT_DENIED}; } && rmdir "$p"`
 
 /**
  * The new folder gets the permissions of its parent, so that the same users can write to it. A CIFS share

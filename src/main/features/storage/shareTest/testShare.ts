@@ -281,7 +281,8 @@ export async function* testShare(
     try {
       const host = await tools.nodeHost(nodeId, signal)
       if (host.simulated !== undefined) return null
-      return await findShareFix(containerRunner(host, target, signal), target.options)
+      const fix = await findShareFix(containerRunner(host, target, signal), target.options)
+      return fix?.kind === 'not-writable' ? null : fix
     } catch {
       // Suggesting a fix is optional, so an unreachable node must not fail the test.
       return null

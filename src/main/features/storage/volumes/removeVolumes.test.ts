@@ -26,6 +26,8 @@ it.each<[string, () => unknown, boolean[]]>([
 ])('removes a volume that %s uses, without and with force', async (_, arrange, expected) => {
   arrange()
   for (const [index, force] of [false, true].entries()) {
+    const { refusal } = await swarm.settle(preview(removal(force), swarm.context()))
+    expect(refusal === undefined).toBe(expected[index])
     const result = await swarm.run(run(removal(force), swarm.context()))
     expect([result.startsWith('converged'), !swarm.node2.volumes.has('data')]).toEqual([
       expected[index],
@@ -35,9 +37,26 @@ it.each<[string, () => unknown, boolean[]]>([
   expect([swarm.node1.volumes.size, swarm.node3.volumes.size]).toEqual([1, 1])
 })
 
+const addFinishedTask = () => swarm.node2.addContainer('old', mounts, 'exited', task)
+it.each<[string, () => unknown, object[] | undefined]>([
+  ['only finished tasks', () => {}, [{ kind: 'override', field: 'force' }]],
+  [
+    'a service',
+    () => swarm.add('db', { mounts, replicas: 0 }),
+    [{ action: { kind: 'volume.unmount', service: 'db' } }],
+  ],
+  ['a container on another node', () => swarm.node3.addContainer('solo', mounts), undefined],
+])('offers the fix that helps against %s', async (_, arrange, fixes) => {
+  addFinishedTask()
+  arrange()
+  const action = { ...removal(false), volumes: [...volumes, { node: 'node3', name: 'data' }] }
+  const { refusal } = await swarm.settle(preview(action, swarm.context()))
+  expect({ code: refusal?.code, fixes: refusal?.fixes }).toMatchObject({ code: 'volume.inUse', fixes })
+})
+
 it.each<[string, () => unknown, string | null]>([
   ['local data', () => {}, 'data'],
-  ['an unreachable node', () => (swarm.node2.isReachable = false), 'data'],
+  ['a host folder', () => swarm.node2.addVolume('data', { type: 'none', o: 'bind', device: '/srv' }), null],
   [
     'a share',
     () => swarm.node2.addVolume('data', { type: 'nfs', o: 'addr=nas.invalid', device: ':/' }),
@@ -68,10 +87,7 @@ it.each<[string, () => unknown, () => unknown]>([
     ...removal(true),
     volumes: swarm.nodes.map((_, index) => ({ node: `node${index + 1}`, name: 'data' })),
   }
-  const { consequences } = await swarm.settle(preview(action, swarm.context()))
-  expect(consequences.map(({ text }) => text)).toContainEqual(
-    expect.stringContaining('nothing will be removed'),
-  )
+  expect((await swarm.settle(preview(action, swarm.context()))).refusal?.message).toContain('node3')
   expect(await swarm.run(run(action, swarm.context()))).toMatch(/^refused/)
   expect(swarm.nodes.map((node) => node.volumes.size)).toEqual([1, 1, 1])
   resolve()

@@ -1,9 +1,10 @@
 // Removes unused volumes from their nodes.
 import { AppError } from '../../../../shared/errors.ts'
+import { overrideFix } from '../../../../shared/fix.ts'
 import type { ActionPreview } from '../../../../shared/state/operation.ts'
 import { type ActionOf, commandLine } from '../../../../shared/actions/index.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
-import { readServiceMounts } from '../mounts/serviceMounts.ts'
+import { readServiceMounts, type ServiceMounts } from '../mounts/serviceMounts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
@@ -12,7 +13,7 @@ import { checkReachability } from '../../nodes/index.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
 import { resolveNodes } from './volumeUsage.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
-import { assertRemovable, listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.ts'
+import { findContainerError, listVolumeContainers, removeVolume, inspectVolume } from './volumeApi.ts'
 
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
@@ -28,14 +29,9 @@ export async function removeVolumes(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const targets = resolveTargets(await tools.clusterState(signal), action)
-  if (!action.force) {
-    const names = targets.map(({ name }) => name)
-    await assertNotMounted(engine, names, signal)
-  }
-  for (const each of await inspectTargets(engine, targets, tools, signal)) {
-    if (each.kind === 'unreached') throw each.error
-    assertRemovable(`${each.name} on ${each.node.hostname}`, each.holders, action.force)
-  }
+  const found = await inspectTargets(engine, targets, tools, signal)
+  const refusal = findRefusal(await readServiceMounts(engine, signal), found, action)
+  if (refusal) throw refusal
   const removals = targets.map(({ node, name }) => ({
     title: `Remove ${name} from ${node.hostname}`,
     run: async (stepSignal: AbortSignal) => {
@@ -74,18 +70,62 @@ export async function assertNotMounted(
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const mounts = await readServiceMounts(engine, signal)
-  for (const name of names) {
-    const serviceNames = [...new Set((mounts.get(name) ?? []).map((service) => service.name))]
-    if (serviceNames.length > 0)
-      throw new AppError(
-        'volume.inUse',
-        `${name} cannot be removed: ${formatList(serviceNames, 3)} ${serviceNames.length === 1 ? 'mounts' : 'mount'} it.`,
-        {
-          details: { services: serviceNames },
-        },
-      )
-  }
+  const error = findMountError(await readServiceMounts(engine, signal), names)
+  if (error) throw error
+}
+
+function findMountError(mounts: ServiceMounts, names: readonly string[]): AppError | undefined {
+  const name = names.find((each) => mounts.has(each))
+  if (name === undefined) return undefined
+  const users = mounts.get(name) ?? []
+  const services = [...new Set(users.map((service) => service.name))]
+  const message = `${name} cannot be removed: ${formatList(services, 3)} ${services.length === 1 ? 'mounts' : 'mount'} it.`
+  return new AppError('volume.inUse', message, {
+    hint: 'Unmount the volume first.',
+    details: { services },
+    fixes: users.slice(0, 3).map(({ name: service, target }) => ({
+      kind: 'action',
+      label: `Unmount ${target} from ${service}…`,
+      action: { kind: 'volume.unmount', service, target },
+    })),
+  })
+}
+
+/** The override comes last, so that the user is not offered one that cannot help. */
+function findRefusal(
+  mounts: ServiceMounts,
+  found: Awaited<ReturnType<typeof inspectTargets>>,
+  { force }: RemoveVolumesAction,
+): AppError | undefined {
+  const findHolders = (removeStopped: boolean) =>
+    found.flatMap((each) =>
+      each.kind === 'unreached'
+        ? new AppError(
+            each.error.code,
+            `${each.node.hostname} cannot be reached, so no volume is removed. ${each.error.message}`,
+            {
+              hint: each.error.hint,
+              cause: each.error,
+              ...(each.error.details && { details: each.error.details }),
+            },
+          )
+        : (findContainerError(`${each.name} on ${each.node.hostname}`, each.holders, removeStopped) ?? []),
+    )[0]
+  if (force) return findHolders(true)
+  const stopped = findHolders(false)
+  return (
+    findMountError(
+      mounts,
+      found.map(({ name }) => name),
+    ) ??
+    findHolders(true) ??
+    (stopped &&
+      AppError.fromData({
+        ...stopped.toData(),
+        hint: 'Swarm keeps them for their logs.',
+        fixes: [overrideFix('force', 'Also remove the stopped containers and their logs')],
+      }))
+  )
 }
 
 const resolveTargets = (state: ClusterState, { volumes }: RemoveVolumesAction) =>
@@ -128,96 +168,53 @@ export async function previewRemove(
   const serviceNames = [
     ...new Set(names.flatMap((name) => (mounts.get(name) ?? []).map((service) => service.name))),
   ]
-  const inUse = reached.filter(({ holders }) => holders.some(({ running, task }) => running || !task))
-  const stoppedContainers = reached.filter((each) => !inUse.includes(each)).flatMap(({ holders }) => holders)
-  const existing = inUse.length > 0 ? [] : reached.filter(({ volume }) => volume !== null)
-  const isShare = ({ volume }: (typeof reached)[number]): boolean =>
-    volume !== null && ['nfs', 'cifs'].includes(volumeKind(volume.Driver, volume.Options))
-  const shared = existing.filter(isShare)
-  const local = existing.filter((each) => !isShare(each))
+  const refusal = findRefusal(mounts, found, action)
+  const stopped = reached.flatMap(({ holders }) => holders)
+  const kinds = reached.flatMap(({ node, volume }) =>
+    volume ? { node, kind: volumeKind(volume.Driver, volume.Options) } : [],
+  )
+  const local = kinds.filter(({ kind }) => !['nfs', 'cifs', 'bind'].includes(kind))
+  const kept = kinds.find((each) => !local.includes(each))
   const subject = names.length === 1 ? (names[0] ?? '') : pluralize(targets.length, 'volume')
+  const consequences = [
+    serviceNames.length > 0 &&
+      consequence(
+        'bad',
+        `${formatList(serviceNames, 3)} ${serviceNames.length === 1 ? 'mounts' : 'mount'} the volume.`,
+        'The service’s next task will start with a new, empty volume.',
+      ),
+    local.length > 0 &&
+      consequence(
+        'bad',
+        `The data in ${local.length === 1 ? 'the volume' : `${local.length} volumes`} will be lost.`,
+        formatList(
+          local.map(({ node }) => node.hostname),
+          6,
+        ),
+      ),
+    kept &&
+      consequence(
+        'ok',
+        `The files ${kept.kind === 'bind' ? 'in the host folder' : 'on the share'} will be kept.`,
+        'Only the Docker volume will be removed.',
+      ),
+    stopped.length > 0 &&
+      consequence('idle', `${pluralize(stopped.length, 'stopped task container')} will be removed.`, ''),
+  ]
+  const hostnames = formatList(
+    targets.map(({ node }) => node.hostname),
+    6,
+  )
   return {
     subject,
     title: `Remove ${subject}?`,
-    intro:
-      names.length === 1 && inUse.length === 0
-        ? `Remove the volume from ${formatList(
-            targets.map(({ node }) => node.hostname),
-            6,
-          )}.`
-        : '',
-    consequences: [
-      ...(serviceNames.length === 0
-        ? []
-        : [
-            consequence(
-              'bad',
-              `${formatList(serviceNames, 3)} ${serviceNames.length === 1 ? 'mounts' : 'mount'} the volume.`,
-              action.force
-                ? 'The service’s next task will start with a new, empty volume.'
-                : 'The volume will not be removed. Unmount it from the service first.',
-            ),
-          ]),
-      ...inUse.map((each) =>
-        consequence(
-          'bad',
-          `${each.name} on ${each.node.hostname} is in use, so nothing will be removed.`,
-          formatList(
-            each.holders.map((container) => container.name),
-            3,
-          ),
-        ),
-      ),
-      ...(local.length === 0
-        ? []
-        : [
-            consequence(
-              'bad',
-              `The data in ${local.length === 1 ? 'the volume' : `${local.length} volumes`} will be lost.`,
-              formatList(
-                local.map(({ node }) => node.hostname),
-                6,
-              ),
-            ),
-          ]),
-      ...(shared.length === 0
-        ? []
-        : [
-            consequence(
-              'ok',
-              'The files on the share will be kept.',
-              'Only the Docker volume will be removed.',
-            ),
-          ]),
-      ...(stoppedContainers.length === 0
-        ? []
-        : [
-            consequence(
-              'warn',
-              `${pluralize(stoppedContainers.length, 'stopped task container')} still ${stoppedContainers.length === 1 ? 'uses' : 'use'} the volume.`,
-              action.force
-                ? 'These containers and their logs will also be removed.'
-                : 'To remove the volume anyway, force the removal.',
-            ),
-          ]),
-      ...found.flatMap((each) =>
-        each.kind === 'unreached'
-          ? [
-              consequence(
-                'bad',
-                `${each.node.hostname} cannot be reached, so nothing will be removed.`,
-                each.error.message,
-              ),
-            ]
-          : [],
-      ),
-    ],
+    intro: names.length === 1 && !refusal ? `Remove the volume from ${hostnames}.` : '',
+    consequences: refusal ? [] : consequences.flatMap((each) => each || []),
     commands: commandLine(action),
     confirm: `Remove ${subject}`,
     destructive: true,
-    // The user must type the name to confirm if local data would be lost, or if an unreachable node may have
-    // data.
-    typedName: local.length > 0 || reached.length < found.length ? subject : null,
+    typedName: local.length > 0 && !refusal ? subject : null,
     note: 'Cannot be undone.',
+    ...(refusal && { refusal: refusal.toData() }),
   }
 }

@@ -246,11 +246,17 @@ export function assertRemovable(
   containers: readonly VolumeContainer[],
   removeStopped: boolean,
 ): void {
-  const blocking = containers.filter(({ running, task }) => !removeStopped || running || !task)
-  if (blocking.length > 0) throw inUseError(name, blocking)
+  const error = findContainerError(name, containers, removeStopped)
+  if (error) throw error
 }
 
-function inUseError(name: string, containers: readonly VolumeContainer[]): AppError {
+export function findContainerError(
+  name: string,
+  all: readonly VolumeContainer[],
+  removeStopped: boolean,
+): AppError | undefined {
+  const containers = all.filter(({ running, task }) => !removeStopped || running || !task)
+  if (containers.length === 0) return undefined
   const names = containers
     .map((each) => each.name)
     .slice(0, 3)
@@ -268,9 +274,6 @@ function inUseError(name: string, containers: readonly VolumeContainer[]): AppEr
     {
       // The copy runs to completion even if its migration was interrupted, so suggest waiting.
       ...(isBeingCopied ? { hint: 'Wait for the copy to finish, then try again.' } : {}),
-      ...(areAllStoppedTasks
-        ? { hint: 'You can force the removal. This also deletes the stopped containers and their logs.' }
-        : {}),
       details: { containers: containers.map((each) => each.name) },
     },
   )

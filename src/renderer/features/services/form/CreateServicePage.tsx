@@ -5,8 +5,8 @@ import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { useNavigate } from 'react-router'
 import { formatRequiredRole } from '../../../../shared/access/access.ts'
-import { commandLine } from '../../../../shared/actions/index.ts'
-import type { ServiceDraft } from '../../../../shared/services/serviceSpec.ts'
+import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
+import { commandLine, type ActionInput } from '../../../../shared/actions/index.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -92,14 +92,11 @@ export function CreateServicePage() {
     },
   })
   const create = useMutation({
-    mutationFn: (submitted: ServiceDraft) =>
-      client.actions.run({
-        connectionId: connection.id,
-        action: { kind: 'service.create', draft: submitted },
-      }),
-    onSuccess: (_, submitted) => {
+    mutationFn: ({ action }: { readonly action: ActionInput; readonly name: string }) =>
+      client.actions.run({ connectionId: connection.id, action }),
+    onSuccess: (_, { name }) => {
       formDraft.finish()
-      void navigate(address.service(connection.id, submitted.name))
+      void navigate(address.service(connection.id, name))
     },
     // Another user may have just created a service with the same name. If so, also show the error on the
     // Name field.
@@ -108,20 +105,29 @@ export function CreateServicePage() {
       if (field === 'draft.name') form.setFieldError('name', message)
     },
   })
+  const runError = create.error && errorData(create.error)
+  // A refusal's risks belong to the values that were sent.
+  const wasSent =
+    create.variables?.action.kind === 'service.create' && create.variables.action.draft === draft
+  const consent = useRiskConsent(draft && preview.data, wasSent ? runError : null)
+  const failure = omitRiskError(runError)
   const disabledReason = connection.readOnly
     ? connection.role === 'viewer'
       ? `${formatRequiredRole('operator')}.`
       : 'This connection is read-only.'
-    : live
-      ? null
-      : 'The connection to this cluster is down.'
+    : !live
+      ? 'The connection to this cluster is down.'
+      : consent.isMissing
+        ? 'Confirm the risk first'
+        : null
   const isNameTaken = services.some((each) => each.name === form.values.name.trim())
   const consequences = [...storage.warnings, ...((draft !== null && preview.data?.consequences) || [])]
   /** The number of tasks that will start, and the folders that will be created. */
   const outcomes = consequences.filter(({ tone }) => tone === 'busy')
-  const isFailing = consequences.some(({ tone }) => tone === 'bad')
+  const isFailing = consent.risks.length > 0 || consequences.some(({ tone }) => tone === 'bad')
   const send = useSendWithStorage(storage, () => {
-    if (draft !== null && disabledReason === null) create.mutate(draft)
+    if (draft !== null && disabledReason === null)
+      create.mutate({ action: consent.apply({ kind: 'service.create', draft }), name: draft.name })
   })
   const submit = form.onSubmit(
     () => {
@@ -187,9 +193,8 @@ export function CreateServicePage() {
         )}
       </div>
       <footer className={classes.footer}>
-        {create.error !== null && (
-          <ErrorNotice title="The service was not created." error={errorData(create.error)} />
-        )}
+        <RiskNotice connectionId={connection.id} consent={consent} />
+        {failure !== null && <ErrorNotice title="The service was not created." error={failure} />}
         <div className={classes.actions}>
           <div className={classes.command}>
             {draft === null ? (

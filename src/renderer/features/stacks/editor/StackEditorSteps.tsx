@@ -10,6 +10,7 @@ import {
   type StackSource,
   type StorageChoices,
 } from '../../../../shared/model/swarm/stack.ts'
+import type { ChoiceFix } from '../../../../shared/fix.ts'
 import { getProjectFolder, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { address } from '../../../api/pageUrls.ts'
@@ -81,11 +82,11 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
     setShowsFiles(false)
     goTo(draft.translation === undefined ? { files: 'project' } : {})
   }
-  const choose = async (id: string, way: string) => {
+  const choose = async ({ id, way, text }: ChoiceFix) => {
     const request = { connectionId, stack: name, draft, showsChoices: true }
     const { source, translation } = (draft.translation ? draft : await readOrigin(client, request)) ?? draft
     if (translation === undefined) return
-    const choices = { ...translation.choices, [id]: { way } }
+    const choices = { ...translation.choices, [id]: { way, ...(text && { text }) } }
     onDraft({ ...draft, source, translation: { ...translation, choices } })
   }
   // A plan hashes the folder's code, so it must also get the folder's other files.
@@ -149,7 +150,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           blockedReason={blockedReason}
           onShow={showLocation}
           onSource={updateSource}
-          onChoose={canChoose ? (id, way) => void choose(id, way).catch(notifyError) : undefined}
+          onChoose={canChoose ? (fix) => void choose(fix).catch(notifyError) : undefined}
           onReadAgain={isFromFolder ? readFolder : undefined}
           storageNodes={storageNodes}
           onStorageNodes={setStorageNodes}

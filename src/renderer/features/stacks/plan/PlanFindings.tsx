@@ -1,8 +1,9 @@
 // Lists a plan's errors, warnings and notes, each with a suggested fix and its location in the files.
-import { Button, Group } from '@mantine/core'
+import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { getFindingTone, sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
+import { Fixes } from '../../../ui/notice/Fixes.tsx'
 import type { ComposeLocation, FileChoices, PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { keys } from '../../../api/queries.ts'
@@ -24,10 +25,7 @@ export interface PlanFindingsProps {
   readonly onShow?: ((place: ComposeLocation) => void) | undefined
   readonly files?: EditableFiles | undefined
   readonly stack?: string
-  readonly onKeepImages?: () => void
   readonly onFileChoices?: (choices: FileChoices) => void
-  /** Omit this prop if the project cannot be translated again. */
-  readonly onChoose?: ((id: string, way: string) => void) | undefined
 }
 
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
@@ -38,24 +36,11 @@ export function PlanFindings({
   onShow,
   files,
   stack = '',
-  onKeepImages,
   onFileChoices,
-  onChoose,
 }: PlanFindingsProps) {
   if (findings.length === 0) return null
   return (
-    <Panel
-      title={title}
-      count={findings.length}
-      flush
-      action={
-        findings.some(({ canKeepImage }) => canKeepImage) ? (
-          <Button variant="default" size="xs" onClick={onKeepImages}>
-            Keep running images
-          </Button>
-        ) : undefined
-      }
-    >
+    <Panel title={title} count={findings.length} flush>
       <ul className={classes.findings}>
         {sortWorstFirst(findings).map((finding, index) => (
           <li key={index} data-code={finding.code} data-severity={finding.severity}>
@@ -88,15 +73,7 @@ export function PlanFindings({
               {finding.conflicts !== undefined && onFileChoices !== undefined && (
                 <FileConflictButtons {...finding.conflicts} onChoose={onFileChoices} />
               )}
-              {onChoose !== undefined && finding.choices?.[0] !== undefined && (
-                <Group gap="xs" mt="xs">
-                  {finding.choices.map(({ id, way, label }) => (
-                    <Button key={label} variant="default" size="xs" onClick={() => onChoose(id, way)}>
-                      {label}
-                    </Button>
-                  ))}
-                </Group>
-              )}
+              <Fixes fixes={finding.fixes} />
               {finding.newName !== undefined && files !== undefined && (
                 <RenameInFileButton files={files} newName={finding.newName} />
               )}

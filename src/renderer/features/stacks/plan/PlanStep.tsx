@@ -1,9 +1,10 @@
 // Shows a deploy's problems, then its changes, and lets the user start it.
 import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { useEffect, useMemo, useState, type ReactNode } from 'react'
+import { useContext, useEffect, useMemo, useState, type ReactNode } from 'react'
 import { z } from 'zod'
 import { getFindingTone, preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
+import { FixContext, type FixHandlers } from '../../../ui/notice/Fixes.tsx'
 import { formatCode } from '../../../../shared/compose/builtImages.ts'
 import { readProjectRecord, UNBUILT_IMAGE } from '../../../../shared/compose/projectRecord.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
@@ -66,7 +67,7 @@ export interface PlanStepProps {
   /** Called when a button such as "Rename in file" edits the files. The parent must then update `planned`. */
   readonly onSource?: (source: StackSource) => void
   /** Called when a finding's button makes one of the project's choices. */
-  readonly onChoose?: ((id: string, way: string) => void) | undefined
+  readonly onChoose?: FixHandlers['onChoose']
   /** Replaces `planned` with newly read files, instead of planning the same files again. */
   readonly onReadAgain?: (() => void) | undefined
   /** The parent holds the chosen storage nodes, so that they outlive a visit to the editor. */
@@ -150,7 +151,20 @@ export function PlanStep(props: PlanStepProps) {
   const removes = plan?.items.some(({ verb }) => verb === 'remove') === true
   const hasChanges = plan?.items.some(({ verb }) => verb !== 'leave')
   const folded = findings.filter((each) => hasChanges && each.isUnrelated && getFindingTone(each) === 'warn')
-  const findingProps = { files, stack, onShow, onChoose: props.onChoose }
+  const findingProps = { files, stack, onShow }
+  const change = (changed: Partial<PlanOptions>) => () => {
+    run.reset()
+    setChoices({ ...choices, ...changed })
+  }
+  const fixHandlers: FixHandlers = {
+    ...useContext(FixContext),
+    onChoose: props.onChoose,
+    options: {
+      keepImages: change({ keepImages: true }),
+      pull: change({ pull: true }),
+      ...(canRebuild && { rebuild: () => setRebuild(true) }),
+    },
+  }
   const notInFile = findings.find(({ code }) => code === 'plan.notInFile')
   const hasExtraServices = removes || notInFile !== undefined
   const storage = plan !== null && (
@@ -185,76 +199,73 @@ export function PlanStep(props: PlanStepProps) {
         ),
       )}
       {props.notice}
-      <div className={classes.body}>
-        {error !== null ? (
-          <PlanError error={error} onRetry={planAgain} onShow={onShow} />
-        ) : plan === null ? (
-          <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
-        ) : (
-          <>
-            <PlanFindings
-              title="Before you deploy"
-              findings={findings.filter((each) => isProminent(each) && !folded.includes(each))}
-              onKeepImages={() => {
-                run.reset()
-                setChoices({ ...choices, keepImages: true })
-              }}
-              onFileChoices={(chosen) =>
-                setChoices({ ...choices, fileChoices: { ...choices.fileChoices, ...chosen } })
-              }
-              {...findingProps}
+      <FixContext value={fixHandlers}>
+        <div className={classes.body}>
+          {error !== null ? (
+            <PlanError error={error} onRetry={planAgain} onShow={onShow} />
+          ) : plan === null ? (
+            <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
+          ) : (
+            <>
+              <PlanFindings
+                title="Before you deploy"
+                findings={findings.filter((each) => isProminent(each) && !folded.includes(each))}
+                onFileChoices={(chosen) =>
+                  setChoices({ ...choices, fileChoices: { ...choices.fileChoices, ...chosen } })
+                }
+                {...findingProps}
+              />
+              {!isStorageSettled && storage}
+              <PlanItems plan={plan} />
+              {folded.length > 0 && (
+                <Details label="Warnings about unchanged services">
+                  <PlanFindings title="Warnings" findings={folded} {...findingProps} />
+                </Details>
+              )}
+            </>
+          )}
+          {hasExtraServices && pruneCheckbox}
+          {canRebuild && (
+            <Checkbox
+              label="Rebuild with fresh base images"
+              checked={rebuild}
+              onChange={(event) => setRebuild(event.currentTarget.checked)}
             />
-            {!isStorageSettled && storage}
-            <PlanItems plan={plan} />
-            {folded.length > 0 && (
-              <Details label="Warnings about unchanged services">
-                <PlanFindings title="Warnings" findings={folded} {...findingProps} />
-              </Details>
-            )}
-          </>
-        )}
-        {hasExtraServices && pruneCheckbox}
-        {canRebuild && (
-          <Checkbox
-            label="Rebuild with fresh base images"
-            checked={rebuild}
-            onChange={(event) => setRebuild(event.currentTarget.checked)}
-          />
-        )}
-        {record !== null &&
-          (choices.pull || findings.some(({ code, item }) => code === 'plan.imagesKept' && item)) && (
+          )}
+          {choices.pull && (
             <Checkbox
               label="Update databases and brokers"
-              checked={choices.pull === true}
+              checked
               onChange={(event) => setChoices({ ...choices, pull: event.currentTarget.checked })}
             />
           )}
-        {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
-        {(shouldAutoDeploy || autoDeploy.rule?.on) && record !== null && (
-          <OutdatedHostNotice connectionId={connectionId} />
-        )}
-        <Details>
-          {isStorageSettled && storage}
-          <PlanFindings
-            title="Notes"
-            findings={findings.filter((each) => !isProminent(each) && each !== notInFile)}
-            {...findingProps}
-          />
-          <Select
-            className={classes.resolve ?? ''}
-            label="Images"
-            description="A checked tag is pinned to its current digest, so every node runs the same image."
-            data={resolveChoices}
-            value={choices.keepImages ? 'changed' : choices.resolveImage}
-            onChange={(value) => {
-              if (value === 'always' || value === 'changed' || value === 'never')
-                setChoices({ prune: choices.prune, resolveImage: value })
-            }}
-          />
-          {!hasExtraServices && pruneCheckbox}
-          <CommandLine commands={plan?.commands ?? []} />
-        </Details>
-      </div>
+          {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
+          {(shouldAutoDeploy || autoDeploy.rule?.on) && record !== null && (
+            <OutdatedHostNotice connectionId={connectionId} />
+          )}
+          <Details>
+            {isStorageSettled && storage}
+            <PlanFindings
+              title="Notes"
+              findings={findings.filter((each) => !isProminent(each) && each !== notInFile)}
+              {...findingProps}
+            />
+            <Select
+              className={classes.resolve ?? ''}
+              label="Images"
+              description="A checked tag is pinned to its current digest, so every node runs the same image."
+              data={resolveChoices}
+              value={choices.keepImages ? 'changed' : choices.resolveImage}
+              onChange={(value) => {
+                if (value === 'always' || value === 'changed' || value === 'never')
+                  setChoices({ prune: choices.prune, resolveImage: value })
+              }}
+            />
+            {!hasExtraServices && pruneCheckbox}
+            <CommandLine commands={plan?.commands ?? []} />
+          </Details>
+        </div>
+      </FixContext>
       <footer className={classes.foot}>
         <div className={classes.footNotices}>
           <RiskNotice

@@ -125,10 +125,14 @@ it('offers to update a database that keeps its image', async () => {
     hint: '',
   } as const
   const view = renderBuild({
-    'stacks.plan': () => plan({ findings: [{ ...kept, item: 'shop_db', place: null }] }),
+    'stacks.plan': () =>
+      plan({
+        findings: [{ ...kept, item: 'shop_db', place: null, fixes: [{ kind: 'option', option: 'pull' }] }],
+      }),
   })
-  const checkbox = await screen.findByLabelText('Update databases and brokers')
+  const button = await screen.findByRole('button', { name: 'Update databases and brokers' })
   expect(view.inputsOf('stacks.plan').at(-1)).not.toMatchObject({ pull: true })
-  fireEvent.click(checkbox)
+  fireEvent.click(button)
   await waitFor(() => expect(view.inputsOf('stacks.plan').at(-1)).toMatchObject({ pull: true }))
+  expect(screen.getByRole('checkbox', { name: 'Update databases and brokers' })).toBeChecked()
 })

@@ -120,7 +120,7 @@ function inlineLabelFile(context: RuleContext): void {
         severity: 'warning',
         code: 'adapt.labelFileMissing',
         message: `The label file ${path} for ${context.service ?? ''} was not found, so its labels are omitted.`,
-        hint: 'Add the label file in the stack editor, then adapt the stack again.',
+        hint: 'Add the label file to the project.',
         path: context.path,
         place: context.stack.locate(node),
       })
