@@ -214,6 +214,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   lateAutomation.set(automation)
   const apps = createAppsFeature(core, {
     checkApp: siteChecks.checkApp,
+    checkDomain: siteChecks.checkDomain,
     appsOnHost: alwaysOn.appsOnHost,
     git: stacks.git,
     loginsOf: registries.loginsOf,

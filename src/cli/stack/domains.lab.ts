@@ -1,11 +1,24 @@
 // Gives projects their domains with `up`, through a real Traefik and a test certificate authority.
+import type * as Dns from 'node:dns/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { canStartLab, freshLab } from '../../../e2e/lab/freshLab.ts'
 import { startAuthorities, visitDomain } from '../../testing/apps/certificateAuthorities.ts'
 import { hasTraefik } from '../../testing/apps/traefikBinary.ts'
 import { makeTraefikImage } from '../../testing/apps/traefikImage.ts'
+import { connectTestApp } from '../../testing/lab/labApp.ts'
 import { labInputFor } from '../../testing/lab/labMachines.ts'
 import { createProjectFolder, labTerminal } from '../../testing/stacks/projectFolder.ts'
+
+/** The DNS records that the commands see. */
+const records = vi.hoisted(() => new Map<string, string>())
+vi.mock('node:dns/promises', async (importOriginal) => {
+  const dns = await importOriginal<typeof Dns>()
+  const lookup = (host: string, options: { family?: number }) =>
+    records.has(host) && options.family !== 6
+      ? Promise.resolve({ address: records.get(host), family: 4 })
+      : dns.lookup(host, options)
+  return { ...dns, lookup }
+})
 
 // Without IPVS, the lab needs a host port and dnsrr.
 const toFiles = (page: string, ports: string) => ({
@@ -67,15 +80,50 @@ test.skipIf(!canStartLab || !hasTraefik)(
     await expectSite('blog.test', 'Blog')
     await expectSite('shop.test', 'Shop')
 
-    // So does the remedy for a DNS record that was created late.
-    await run(blog, 0, 'up --domain web=late.test')
     const docker = (...args: string[]) =>
       send('', 'exec', 'node1', 'sh', '-c', `docker ${args.join(' ')} 2>&1`)
-    await vi.waitFor(() => expect(docker('service logs traefik')).toMatch(/ERR.*late\.test/), 60_000)
-    await expectSite('late.test', 'Blog', /DEFAULT/)
-    send(`${node1} late.test\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
-    docker('service update --force --detach blog_web')
+    const readVersion = () => docker('service inspect --format {{.Version.Index}} blog_web')
+    const listTasks = () => docker('service ps -q blog_web')
+    async function deployWithWrongRecord(domain: string) {
+      records.set(domain, lab.address('node2'))
+      expect(await run(blog, 0, `up --domain web=${domain}`)).toMatch(/DNS points to node2.*--domain/)
+      await vi.waitFor(
+        () => expect(docker('service logs traefik')).toMatch(new RegExp(`ERR.*${domain}`)),
+        60_000,
+      )
+      await expectSite(domain, 'Blog', /DEFAULT/)
+    }
+    function correctRecord(domain: string) {
+      records.set(domain, node1)
+      send(`${node1} ${domain}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
+    }
+
+    // A repeated --domain requests the certificate, but only once the record is correct.
+    await deployWithWrongRecord('late.test')
+    const [version, tasks] = [readVersion(), listTasks()]
+    expect(await run(blog, 0, 'up --domain web=late.test')).toContain('DNS points to node2')
+    expect(await run(blog, 1, 'status blog')).toContain(`late.test A ${node1}`)
+    expect(readVersion()).toBe(version)
+    correctRecord('late.test')
+    expect(await run(blog, 1, 'status blog')).toMatch(/No certificate yet[^]*--domain/)
+    await run(blog, 0, 'up --domain web=late.test')
     await expectSite('late.test', 'Blog')
+    expect(await run(blog, 0, 'status blog')).toContain('healthy')
+    expect(await run(blog, 0, 'up')).toContain('No changes')
+    expect(listTasks()).toBe(tasks)
     expect((await visitDomain(node1, 'blog.test')).status).toBe(404)
+
+    // A running Swarmdeck needs no command.
+    await deployWithWrongRecord('later.test')
+    const app = await connectTestApp(
+      () => lab.ssh('node1'),
+      () => [],
+      true,
+      { siteChecks: {} },
+    )
+    onTestFinished(async () => void (await app.close()))
+    correctRecord('later.test')
+    await vi.waitFor(() => expectSite('later.test', 'Blog'), 240_000)
+    expect(listTasks()).toBe(tasks)
   },
 )

@@ -1,4 +1,5 @@
 import { describeBuiltImage, formatCode } from '../../shared/compose/builtImages.ts'
+import type { SiteCheck } from '../../shared/model/apps/app.ts'
 import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
@@ -9,6 +10,21 @@ import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
 const colors = { healthy: 'green', degraded: 'yellow', critical: 'red' } as const
+
+/** Other warnings, such as a name that only the visitors can resolve, do not prove a problem. */
+const isBroken = ({ status, isCertificateMissing }: SiteCheck) => status === 'bad' || isCertificateMissing
+
+const toReason = ({ url, status, cause, text, hint, record }: SiteCheck & { url: string }): HealthReason => ({
+  severity: status === 'bad' ? 'critical' : 'degraded',
+  kind: cause === 'certificate' ? 'siteCertificate' : 'siteDown',
+  cause,
+  text: `${url}: ${text}`,
+  because: null,
+  evidence: null,
+  remedy: record === null ? hint : `${hint} DNS record: ${record}`,
+  action: null,
+  link: null,
+})
 
 /** Returns the exit code. */
 export async function showStatus(session: Session, report: Report): Promise<number> {
@@ -27,8 +43,13 @@ export async function showStatus(session: Session, report: Report): Promise<numb
     ids.has(link?.id ?? '') ||
     (kind === 'deployIncomplete' && subject === stack)
   const files = await session.findContainerFiles({ connectionId, services }, call.signal)
-  const reasons = [...cluster.reasons.filter(isRelevant), ...files]
-  const ongoing = cluster.ongoing.filter(isRelevant)
+  const sites = stack === '' ? [] : await client.sites.check({ connectionId, stack }, call)
+  const unready = sites.filter(({ status }) => status !== 'ok')
+  const reasons = [...cluster.reasons.filter(isRelevant), ...files, ...unready.filter(isBroken).map(toReason)]
+  const ongoing = [
+    ...cluster.ongoing.filter(isRelevant),
+    ...unready.filter((each) => !isBroken(each)).map(toReason),
+  ]
   const worst = reasons.find(({ severity }) => severity === 'critical') ?? reasons[0]
   const overall = stack === '' ? cluster.overall : (worst?.severity ?? 'healthy')
   report.health = { overall, reasons, ongoing }

@@ -52,6 +52,7 @@ it('limits these actions to resources, sources or tokens for all clusters', () =
     service.image: service web
     service.pin: service web, service db
     service.remove: service web
+    service.requestCertificate: service web
     service.restart: service web
     service.rollback: service web
     service.scale: service web

@@ -219,6 +219,18 @@ export const restartService = describeAction(
   },
 )
 
+/** Makes Traefik repeat the service's failed certificate requests. */
+const requestCertificate = describeAction(
+  z.object({ kind: z.literal('service.requestCertificate'), service: reference }),
+  {
+    resources: ({ service }) => toStackResources('service', service),
+    verb: () => 'Request a certificate for',
+    labels: ({ service }) =>
+      onService(service, `Requesting a certificate for ${service}`, 'renew the certificate request'),
+    commands: () => [],
+  },
+)
+
 export const rollBackService = describeAction(
   z.object({
     kind: z.literal('service.rollback'),
@@ -288,6 +300,7 @@ export const serviceDescriptions = [
   changeImage,
   editService,
   restartService,
+  requestCertificate,
   rollBackService,
   removeService,
   createService,

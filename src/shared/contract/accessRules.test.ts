@@ -119,8 +119,8 @@ it('gives each method these rules', () => {
     viewer, own stacks:
       services.get services.inspect services.tasks services.watchTasks tasks.inspect tasks.addresses
       tasks.processes stacks.get stacks.drift stacks.newCommits stacks.newTemplate stacks.revisions
-      stacks.watchRevisions stacks.export templates.firstVisit configs.read logs.read logs.search
-      metrics.history automation.previewLoad forwards.ports volumes.failures
+      stacks.watchRevisions stacks.export templates.firstVisit sites.check configs.read
+      logs.read logs.search metrics.history automation.previewLoad forwards.ports volumes.failures
     viewer:
       cluster.singlePoints exposure.review nodes.get nodes.inspect nodes.tasks nodes.failure
       nodes.machine nodes.disk nodes.network nodes.watchNetwork nodes.ufwCommand nodes.watchLinks

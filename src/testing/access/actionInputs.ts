@@ -59,6 +59,7 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
       stackFile: true,
     },
     'service.restart': { service },
+    'service.requestCertificate': { service },
     'service.rollback': { service },
     'service.remove': { service },
     'service.create': {

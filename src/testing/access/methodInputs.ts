@@ -248,6 +248,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     },
     sites: {
       list: [target],
+      check: [{ ...target, stack: 'shop' }],
       settings: [target],
       configure: async () => [{ connectionId, ...(await admin.sites.settings(target)) }],
     },

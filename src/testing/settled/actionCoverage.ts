@@ -9,6 +9,7 @@ const SCENARIOS = {
     'service.edit',
     'service.rollback',
     'service.restart',
+    'service.requestCertificate',
     'service.pin',
     'service.unpin',
     'service.create',

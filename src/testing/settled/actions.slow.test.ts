@@ -94,6 +94,7 @@ scenario('services', async (settle, deck) => {
   await settle({ kind: 'service.rollback', service: web })
   await settle({ kind: 'service.edit', service: db, changes: [{ field: 'env', name: 'TZ', to: 'UTC' }] })
   await settle({ kind: 'service.rollback', service: db })
+  await settle({ kind: 'service.requestCertificate', service: web })
   await settle({ kind: 'service.restart', service: db })
   const tasks = await clientOf(deck).services.tasks({ connectionId: deck.connectionId, service: db })
   await settle({

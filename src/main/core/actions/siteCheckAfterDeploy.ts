@@ -28,6 +28,8 @@ export interface GuardedDeploy {
   readonly unchanged?: readonly string[]
   /** The domains that must work for the first time. */
   readonly newDomains?: readonly string[]
+  /** The domains that the deploy names, although they already have their routes. */
+  readonly repeatedDomains?: readonly string[]
   /** True if the last deploy did not succeed. A site that has server errors must then work afterward. */
   readonly isRepair?: boolean
   /**

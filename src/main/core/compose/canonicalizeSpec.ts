@@ -1,5 +1,6 @@
 // Normalizes a service spec by removing empty values and Docker's defaults. This makes it possible to compare
 // a spec that was sent to Docker with the spec that Docker returns.
+import { retryLabelKey } from '../../../shared/compose/certificateRetry.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import {
   getPath,
@@ -71,7 +72,9 @@ const sortKeyOf = (path: readonly string[], item: unknown): string =>
 
 /** @param networks used to replace network IDs in the spec with names */
 export function canonicalizeSpec(spec: ServiceSpec, networks: NetworkNames): ServiceSpec {
-  let result: ServiceSpec = recordOf(prune('', spec, false))
+  // A repeated certificate request is not a change of the service.
+  const { [retryLabelKey(spec.Name ?? '')]: _, ...Labels } = spec.Labels ?? {}
+  let result: ServiceSpec = recordOf(prune('', { ...spec, Labels }, false))
   const mode = spec.Mode ?? {}
   if (mode.Replicated || Object.values(mode).every((each) => each === null || each === undefined))
     result = { ...result, Mode: { Replicated: { Replicas: mode.Replicated?.Replicas ?? 1 } } }

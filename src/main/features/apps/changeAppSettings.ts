@@ -27,7 +27,7 @@ import { skipMountChecks, createSingleNodeWarning } from './appVolumes.ts'
 import { hasCanary, canaryConflictError } from './canary/canary.ts'
 import { withoutWeight } from './canary/canarySpec.ts'
 import { toHtpasswdEntry, resolveAppResources } from './deploy/resolveAppResources.ts'
-import { certificateRetryLabel } from './proxy/certificateRetrier.ts'
+import { withCertificateRetry } from '../../../shared/compose/certificateRetry.ts'
 import { readProxyVariables } from './proxyVariables.ts'
 import type { AppTools } from './appTools.ts'
 import { chooseBuildNode } from '../images/index.ts'
@@ -124,11 +124,10 @@ export async function planSettingsChange(
     const specWithHealthCheck = affectsHealthCheck
       ? withHealthCheck(next, record, capabilities, resources.healthTiming)
       : next
-    const labels = labelsOf(specWithHealthCheck)
-    const withCertificateRetry = action.asksCertificates
-      ? { ...specWithHealthCheck, Labels: { ...labels, ...certificateRetryLabel(app, labels) } }
+    const retried = action.asksCertificates
+      ? { ...specWithHealthCheck, Labels: withCertificateRetry(app, labelsOf(specWithHealthCheck)) }
       : specWithHealthCheck
-    return isCanaryRunning ? specWithHealthCheck : withoutWeight(withCertificateRetry, app)
+    return isCanaryRunning ? specWithHealthCheck : withoutWeight(retried, app)
   }
   return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '', merged: action }
 }

@@ -21,7 +21,7 @@ import { lateBinding } from '../../core/lateBinding.ts'
 import type { StackActionTools } from '../stacks/index.ts'
 import { buildVersion } from './build/buildVersion.ts'
 import { createBuildSecretStore } from './build/buildSecrets.ts'
-import type { CheckApp } from '../siteChecks/index.ts'
+import type { CheckApp, CheckDomain } from '../siteChecks/index.ts'
 import { deployLatestCommit } from './autoDeploy/deployLatestCommit.ts'
 import { countErrorLines } from './canary/countErrorLines.ts'
 import { appsHandlers } from './handlers.ts'
@@ -36,6 +36,9 @@ import { CommitWatch, type CommitWatchDeps, type WatchedApp } from './autoDeploy
 import { createWebhooks } from './webhooks/index.ts'
 import type { AppTools } from './appTools.ts'
 import { appActions } from './actions.ts'
+import { hasCanary } from './canary/canary.ts'
+import { isLive } from '../../../shared/model/connection.ts'
+import { listCertifiedDomains } from '../../../shared/compose/certificateRetry.ts'
 import { localImageName } from '../../../shared/apps/localImages.ts'
 
 export { attachNetwork, attachmentsOf, detachNetwork } from './appNetworks.ts'
@@ -72,6 +75,7 @@ interface AppsFeatureDeps {
   readonly appsOnHost: (connectionId: string) => readonly string[]
   readonly previewTools: GetTools
   readonly checkApp: CheckApp
+  readonly checkDomain: CheckDomain
 }
 
 const BACKGROUND_TIMEOUT_MS = 60_000
@@ -97,6 +101,7 @@ export function createAppsFeature(
     appsOnHost,
     previewTools,
     checkApp,
+    checkDomain,
   }: AppsFeatureDeps,
 ) {
   const { deps, store, clusters, self } = core
@@ -221,9 +226,19 @@ export function createAppsFeature(
     background: (lease: Lease) => {
       const holdsLease = (): boolean => lease.held
       const certificates = new CertificateRetrier({
-        probe: (id, app, domain) => checkApp(id, app, domain, abortAfter(BACKGROUND_TIMEOUT_MS)),
+        probe: (id, service, domain) => checkDomain(id, service, domain, abortAfter(BACKGROUND_TIMEOUT_MS)),
         run,
       })
+      const routedServices = () =>
+        clusters.all().flatMap(({ id, readOnly }) => {
+          const state = clusters.snapshot(id)
+          if (readOnly || !isLive(state)) return []
+          return [...state.services.values()]
+            .filter((service) => listCertifiedDomains(service).length > 0)
+            // An app and its canary need the same Traefik labels.
+            .filter(({ name }) => !hasCanary(state, name) && !isChanging(id, name))
+            .map((service) => ({ id, service }))
+        })
       const connectionsWithBuilds = () =>
         clusters.all().filter(({ id, demo }) => {
           const state = clusters.snapshot(id)
@@ -232,8 +247,8 @@ export function createAppsFeature(
         })
       const stopFunctions = [
         watch.start(holdsLease),
-        forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) =>
-          certificates.check(app),
+        forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: routedServices }, ({ id, service }) =>
+          certificates.check(id, service),
         ),
         forEachPeriodically(
           { holdsLease, log, intervalMs: 3 * 60_000, all: connectionsWithBuilds },

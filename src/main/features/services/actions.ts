@@ -3,6 +3,7 @@ import { edit } from './editService.ts'
 import { exec } from './exec.ts'
 import { image } from './changeImage.ts'
 import { remove } from './removeService.ts'
+import { certificate } from './requestCertificate.ts'
 import { restart } from './restart.ts'
 import { rollBack } from './rollBack.ts'
 import { scale } from './scale.ts'
@@ -12,6 +13,7 @@ export const serviceActions = {
   'service.image': image,
   'service.edit': edit,
   'service.restart': restart,
+  'service.requestCertificate': certificate,
   'service.rollback': rollBack,
   'service.remove': remove,
   'service.create': create,

@@ -55,3 +55,4 @@ export function createServicesFeature({ clusters }: Core) {
   return { handlers: { services: servicesHandlers(clusters) }, actions: serviceActions }
 }
 export { isSameVersion, readPreviousSpec, serializeVersion } from './previousSpec.ts'
+export { requestCertificate } from './requestCertificate.ts'

@@ -22,6 +22,7 @@ async function check(
   more = {},
   running = 1,
   crashAt = Infinity,
+  repeat?: { unchanged: string[]; requestCertificate: () => Promise<void> },
 ) {
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
@@ -40,10 +41,13 @@ async function check(
     async function* () {
       return earlier
     },
-    ['a.test'],
+    repeat ? [] : ['a.test'],
     {
       readView: async () => ({ state, services, sites: listSites(state) }),
       unchanged: [],
+      repeatedDomains: repeat ? ['a.test'] : [],
+      requestCertificate: unavailable,
+      ...repeat,
       findCrash: async () =>
         seconds() >= crashAt ? { service: 'web', detail: 'web is crashing' } : undefined,
       readRefreshDelayMs: async () => 1000,
@@ -79,6 +83,18 @@ test.each([
 ])('reports %j', async (probe, state, seconds, detail) => {
   const expected = { state, seconds, isUnverified: true, detail: expect.stringMatching(detail) }
   expect(await check(() => probe)).toEqual(expected)
+})
+
+test.each([
+  ['a missing certificate', answer(200, 'TRAEFIK DEFAULT CERT'), ['web'], 1, 60],
+  ['a service that the deploy changed', answer(200, 'TRAEFIK DEFAULT CERT'), [], 0, 60],
+  ['a missing record', { kind: 'noRecord' } as const, ['web'], 0, 0],
+  ['a server error', answer(500), ['web'], 0, 0],
+])('checks a repeated domain with %s', async (_, probe, unchanged, requests, seconds) => {
+  const requestCertificate = vi.fn(async () => {})
+  const result = await check(() => probe, null, {}, 1, Infinity, { unchanged, requestCertificate })
+  expect(result).toMatchObject({ isUnverified: true, seconds })
+  expect(requestCertificate).toHaveBeenCalledTimes(requests)
 })
 
 test('does not accept the response of an old task', async () => {

@@ -1,11 +1,13 @@
-// Checks the domains that a deploy adds. A missing DNS record or certificate leaves the deploy unverified, but an app
+// Checks the domains that a deploy adds or repeats. A missing DNS record or certificate leaves the deploy unverified, but an app
 // that does not respond to Traefik fails it.
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { listCertifiedDomains } from '../../../shared/compose/certificateRetry.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
 import { listOwnSites } from './affectedSites.ts'
-import { checkSite } from './checkSite.ts'
+import { checkSite, NO_HISTORY } from './checkSite.ts'
 import {
   POLL_INTERVAL_MS,
   readRefreshMs,
@@ -14,7 +16,7 @@ import {
   watchTasks,
   type DeployGuardDeps,
 } from './checkSitesAfterDeploy.ts'
-import { isGatewayError, NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
+import { isGatewayError, RETRY_HINT } from './diagnoseSite.ts'
 import { isRequested } from './listSites.ts'
 import { waitForOldTasks } from './waitForOldTasks.ts'
 
@@ -24,10 +26,15 @@ const ROUTE_GRACE_MS = 60_000
 const FAST_POLLS_FOR_MS = 4000
 const FAST_POLL_INTERVAL_MS = 250
 
-type Deps = Pick<DeployGuardDeps, 'readView' | 'tools' | 'unchanged' | 'readRefreshDelayMs' | 'findCrash'>
+type Deps = Pick<DeployGuardDeps, 'readView' | 'tools' | 'unchanged' | 'readRefreshDelayMs' | 'findCrash'> & {
+  readonly repeatedDomains: readonly string[]
+  /** Rejects if the last request was too recent. */
+  readonly requestCertificate: (service: Service, signal: AbortSignal) => Promise<unknown>
+}
 
-export const withNewDomains = (guard: SiteGuard, domains: readonly string[], deps: Deps): SiteGuard =>
+export const withNewDomains = (guard: SiteGuard, newDomains: readonly string[], deps: Deps): SiteGuard =>
   async function* (signal) {
+    const domains = [...newDomains, ...deps.repeatedDomains]
     const verdict = yield* guard(signal)
     if (domains.length === 0 || (verdict !== null && verdict.state !== 'converged')) return verdict
     yield `Checking ${formatList(domains)}`
@@ -57,6 +64,8 @@ export const withNewDomains = (guard: SiteGuard, domains: readonly string[], dep
 /** Returns null once the domain works. */
 async function waitForDomain(domain: string, deps: Deps, signal: AbortSignal): Promise<SiteVerdict | null> {
   const startedAt = Date.now()
+  const isRepeated = deps.repeatedDomains.includes(domain)
+  let hasRequested = false
   const getIntervalMs = () =>
     Date.now() - startedAt < FAST_POLLS_FOR_MS ? FAST_POLL_INTERVAL_MS : POLL_INTERVAL_MS
   for (; !signal.aborted; await pause(getIntervalMs(), signal)) {
@@ -64,14 +73,32 @@ async function waitForDomain(domain: string, deps: Deps, signal: AbortSignal): P
       () => undefined,
     )
     if (result === null || result?.check.status === 'ok') return null
-    const { cause, text = 'It could not be checked', hint = '', record, code = 0 } = result?.check ?? {}
+    const {
+      cause,
+      text = 'It could not be checked',
+      hint = '',
+      record,
+      code = 0,
+      isCertificateMissing,
+    } = result?.check ?? {}
+    // Traefik has already tried again if this deploy changed the service.
+    if (result && isCertificateMissing && !hasRequested && deps.unchanged.includes(result.service.id)) {
+      hasRequested = true
+      await deps.requestCertificate(result.service, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(() => {})
+    }
     const isBroken = cause === 'service' && isGatewayError(code)
-    // Waiting changes neither a DNS record nor a certificate that Traefik already has.
+    // Waiting changes neither a DNS record, nor a route or certificate that Traefik already has.
     const isSettled =
       (cause === 'dns' && result?.probe.kind !== 'stalled' && code !== 404) ||
-      (cause === 'certificate' && text !== NO_CERTIFICATE_TEXT)
+      ((cause === 'certificate' || (isRepeated && !isBroken)) && !isCertificateMissing)
     if (!isSettled && Date.now() - startedAt < (isBroken ? STARTUP_GRACE_MS : ROUTE_GRACE_MS)) continue
-    const detail = [`${domain} is not ready: ${text}.`, hint, record && `The record is ${record}`]
+    const retries = record && result && listCertifiedDomains(result.service).length > 0
+    const detail = [
+      `${domain} is not ready: ${text}.`,
+      hint,
+      record && `The record is ${record}.`,
+      retries && `Once it is correct, ${RETRY_HINT}`,
+    ]
     const state = isBroken ? 'failed' : 'converged'
     return { state, detail: detail.filter(Boolean).join(' ').replace(/\.$/, ''), isUnverified: true }
   }
@@ -83,5 +110,5 @@ async function checkDomain(domain: string, { readView, tools }: Deps, signal: Ab
   const { state, sites } = await readView(signal)
   const site = sites.find(({ url }) => URL.parse(url)?.hostname === domain)
   if (site !== undefined && !isRequested(site)) return null
-  return site && checkSite(site, state, tools, signal, { workingAddress: null, listKnownSites: () => [] })
+  return site && { ...(await checkSite(site, state, tools, signal, NO_HISTORY)), service: site.service }
 }

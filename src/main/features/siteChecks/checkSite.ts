@@ -39,6 +39,8 @@ export interface SiteHistory {
   readonly listKnownSites: () => readonly ServiceSite[]
 }
 
+export const NO_HISTORY: SiteHistory = { workingAddress: null, listKnownSites: () => [] }
+
 /** Stands for the address of a site that works on Traefik's node, but whose name has never resolved. */
 const UNRESOLVED = 'unresolved'
 

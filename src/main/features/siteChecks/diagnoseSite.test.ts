@@ -50,6 +50,12 @@ test('reports a working site with its certificate and renewal date', () => {
   })
 })
 
+test('names a CDN as a cause of a redirect loop only if the domain points to no node', () => {
+  const loop = { ...response, code: 301, isRedirectLoop: true }
+  expect(diagnose({ ...loop, address: '198.51.100.7' }).hint).toMatch(/CDN or proxy.*over HTTPS/)
+  expect(diagnose(loop).hint).toMatch(/^Check the URL setting/)
+})
+
 test('diagnoses missing and wrong DNS records, and accepts a load balancer', () => {
   expect(diagnose({ kind: 'noRecord' })).toMatchObject({ text: 'No DNS record', record })
   expect(diagnose({ kind: 'dns' })).toMatchObject({

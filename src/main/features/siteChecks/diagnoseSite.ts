@@ -65,7 +65,8 @@ export interface Diagnostics {
 }
 export const noDiagnostics: Diagnostics = { matchesOurCertificate: null, listeners: null, traefikError: null }
 
-export const NO_CERTIFICATE_TEXT = 'No certificate yet'
+export const RETRY_HINT =
+  'Swarmdeck requests the certificate again while it is running, or if you repeat swarmdeck up with --domain, at most twice an hour.'
 
 const isDefaultCertificate = ({ subject }: Pick<Certificate, 'subject'>): boolean =>
   /TRAEFIK DEFAULT CERT/i.test(subject)
@@ -321,7 +322,11 @@ export function diagnoseSite(
       'bad',
       'service',
       'Redirects in a loop',
-      `Check the URL setting of ${site.app}, and that it trusts the proxy’s X-Forwarded-Proto header.`,
+      // Traefik itself redirects a CDN's plain HTTP request to HTTPS.
+      (proxy !== null && node === undefined
+        ? `${hostname} points to ${address}, which is not a node. If that is a CDN or proxy, make it connect to the swarm over HTTPS. Otherwise, check`
+        : 'Check') +
+        ` the URL setting of ${site.app}, and that it trusts the proxy’s X-Forwarded-Proto header.`,
       extra,
     )
   if (isGatewayError(code) && site.port !== null)
@@ -374,10 +379,11 @@ export function diagnoseSite(
       : result(
           'warn',
           'certificate',
-          NO_CERTIFICATE_TEXT,
+          'No certificate yet',
           (diagnostics.traefikError ??
             'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.') +
-            (site.isProject ? ` To make Traefik try again, restart ${site.app}.` : ''),
+            (site.isProject ? ` ${RETRY_HINT}` : ''),
+          { isCertificateMissing: true },
         )
   if (certificate !== null && servedCertificate?.trusted === false) {
     return certificate.staging

@@ -1,6 +1,8 @@
 // Checks websites in the background, after deploys and on request.
 import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
 import { isLive } from '../../../shared/model/connection.ts'
@@ -18,8 +20,9 @@ import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { readVersion } from '../../core/docker/api/system.ts'
+import { requestCertificate } from '../services/index.ts'
 import type { DeployView } from './affectedSites.ts'
-import { checkSite, findAppSite } from './checkSite.ts'
+import { checkSite, findAppSite, NO_HISTORY } from './checkSite.ts'
 import { withNewDomains } from './checkNewDomains.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
 import { guardDeploy, REQUEST_TIMEOUT_MS, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
@@ -28,12 +31,12 @@ import { isRequested, listSites, type ListedSite } from './listSites.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
-export { NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
 export { probeSite } from './probeSite.ts'
 
 const CHECKS_OFF = 'Site checks are off'
 
 export type CheckApp = ReturnType<typeof createSiteChecksFeature>['checkApp']
+export type CheckDomain = ReturnType<typeof createSiteChecksFeature>['checkDomain']
 
 export function createSiteChecksFeature(core: Core, getTools: GetTools) {
   const { deps, store, clusters, work } = core
@@ -130,7 +133,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     // Skip the demo cluster, because its sites are simulated and a deploy cannot break them.
     if (!isEnabled(id) || clusters.connection(id).demo) return undefined
     const { feed } = clusters.get(id)
-    const { newDomains = [], unchanged = [] } = deploy
+    const { newDomains = [], repeatedDomains = [], unchanged = [] } = deploy
     const state = feed.state.synced ? feed.state : await feed.synced(signal)
     if (newDomains.length === 0 && !sitesOf(id, state).some(isRequested)) return undefined
     const references = new Set(deploy.services)
@@ -164,7 +167,12 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
         ? (services) => prepareRollback(services, cluster, getTools(connection, caller), signal)
         : null,
     }
-    return withNewDomains(await guardDeploy(guardDeps, signal), newDomains, guardDeps)
+    return withNewDomains(await guardDeploy(guardDeps, signal), newDomains, {
+      ...guardDeps,
+      repeatedDomains,
+      requestCertificate: async ({ id: service }, stop) =>
+        requestCertificate(await engine(stop), service, stop),
+    })
   }
 
   const handlers: Handlers['sites'] = {
@@ -172,6 +180,19 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
       const { feed } = clusters.get(connectionId)
       if (!isLive(feed.state)) await feed.synced(signal)
       return refresh(connectionId)
+    },
+    check: async ({ connectionId, stack }, { signal }) => {
+      const state = await clusters.get(connectionId).feed.synced(signal)
+      const tools = createCheckTools(core, connectionId)
+      const sites = sitesOf(connectionId, state).filter(
+        (site) => site.service.stack === stack && DOMAINS_LABEL in site.service.labels && isRequested(site),
+      )
+      return Promise.all(
+        sites.map(async (site) => {
+          const { check } = await checkSite(site, state, tools, signal, NO_HISTORY)
+          return { ...check, url: site.url }
+        }),
+      )
     },
     settings: async ({ connectionId }) => ({ enabled: isEnabled(clusters.connection(connectionId).id) }),
     configure: async ({ connectionId, enabled }) => {
@@ -205,6 +226,16 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
       if (!isAllowed(id))
         return { status: 'warn', text: CHECKS_OFF, hint: '', record: null, certificate: null }
       return (await checkSite(site, state, createCheckTools(core, id), signal)).check
+    },
+    /** Checks one of a service's domains now. Returns undefined if it cannot be checked. */
+    checkDomain: async (id: string, service: Service, domain: string, signal: AbortSignal) => {
+      const state = stateOf(id)
+      const site = listSites(state).find(
+        (each) => each.service.id === service.id && URL.parse(each.url)?.hostname === domain,
+      )
+      return site && isAllowed(id)
+        ? (await checkSite(site, state, createCheckTools(core, id), signal)).check
+        : undefined
     },
     /**
      * Starts the site checks. They run in every Swarmdeck process that shares the data folder, because each

@@ -205,6 +205,8 @@ export const siteCheck = z.object({
   hint: z.string(),
   /** The DNS record to set, such as `shop.example.com A 203.0.113.5`. Null if DNS is correct or unknown. */
   record: z.string().nullable(),
+  /** True if the domain leads to Traefik, which has not obtained its certificate. */
+  isCertificateMissing: z.boolean().optional(),
   /** Null for HTTP, or if no certificate was issued for the domain. */
   certificate: z
     .object({

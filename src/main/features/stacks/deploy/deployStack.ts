@@ -146,7 +146,7 @@ export async function startDeploy(
   { tools, turn }: { readonly tools: StackActionTools; readonly turn: Turn },
   signal: AbortSignal,
 ): Promise<AcceptedDeploy | Preparation> {
-  const { plan, replacement, images, newDomains = [] } = pendingPlan
+  const { plan, replacement, images, newDomains = [], repeatedDomains = [] } = pendingPlan
   const checked = await checkReplacement(pendingPlan, signal)
   if (checked.plan.blocked) throw blockedError(checked)
   const state = await tools.clusterState(signal)
@@ -172,9 +172,9 @@ export async function startDeploy(
   // A deploy that changes nothing cannot break a site.
   const isIdle = plan.items.every(({ verb }) => verb === 'leave') && !pendingPlan.folderUpdates?.length
   const siteGuard =
-    isIdle && !isRepair && newDomains.length === 0
+    isIdle && !isRepair && newDomains.length + repeatedDomains.length === 0
       ? undefined
-      : await tools.guardSites?.({ services, unchanged, newDomains, isRepair }, signal)
+      : await tools.guardSites?.({ services, unchanged, newDomains, repeatedDomains, isRepair }, signal)
   const configs = pendingPlan.services.flatMap(({ spec }) => usedObjects(spec).configs)
   const live = await readLiveSwarm(engine, signal, { stack: plan.stack, configs })
   assertPlanIsCurrent(pendingPlan, live)

@@ -28,6 +28,7 @@ export interface PlannedRoutes {
   readonly findings: readonly PlanFinding[]
   readonly setup?: ProxySetup | undefined
   readonly newDomains?: readonly string[]
+  readonly repeatedDomains?: readonly string[]
 }
 
 const NO_ROUTE: ProjectRoutes[string] = { domains: [], port: 0, isPortFixed: false, network: '', labels: {} }
@@ -112,7 +113,10 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
     const running = readRunningRoute(planning, key)
     return domains.filter((each) => setup || running?.port !== port || !running?.domains.includes(each))
   })
-  return { routes, findings: [...findings, ...problems], setup, newDomains }
+  const repeatedDomains = Object.values(changes).flatMap(({ domains }) =>
+    domains.filter((each) => !newDomains.includes(each)),
+  )
+  return { routes, findings: [...findings, ...problems], setup, newDomains, repeatedDomains }
 }
 
 /** Returns undefined if the stack has never been a project on this swarm. */

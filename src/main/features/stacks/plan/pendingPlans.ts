@@ -81,6 +81,7 @@ export interface PendingPlan {
   readonly proxySetup?: ProxySetup | undefined
   /** The domains whose route this deploy adds or moves to another port. */
   readonly newDomains?: readonly string[]
+  readonly repeatedDomains?: readonly string[]
   readonly folders?: readonly NewHostFolder[]
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]

@@ -115,6 +115,7 @@ export async function planSource(
     renamedObjects: versioned.renamed,
     proxySetup: routed.setup,
     newDomains: routed.newDomains,
+    repeatedDomains: routed.repeatedDomains,
     ...(fileFingerprints && { fileFingerprints }),
     unsetVariables: findUnsetVariables(unpinned.problems, unpinned.check),
   }
