@@ -70,6 +70,14 @@ test('starts Traefik after the service has given up port 80', async () => {
   expect((await inspect()).published).toEqual([])
 })
 
+test('closes the service’s port 443, and accepts dnsrr with a port that the domain closes', async () => {
+  const { run, inspect } = await start(web('ports: ["80:80", "443:443"], deploy: { endpoint_mode: dnsrr }'))
+  expect(await run(1, 'up')).toContain('only in host mode')
+  expect(await run(0, `up --domain web=shop.test ${EMAIL}`)).toContain('will no longer publish port 443')
+  expect(await inspect()).toMatchObject({ port: '80', published: [] })
+  expect(await run(0, 'up')).not.toContain('Warning')
+})
+
 test('gives several services their domains, and moves one', async () => {
   const admin = 'admin: { image: "nginx:1.27", expose: [9000] }'
   const { run, inspect } = await start(web('ports: ["127.0.0.1:8080:80"]'), admin)

@@ -130,3 +130,6 @@ export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
     networks: [proxyNetwork.name],
     constraints: ['node.role==manager', hostnameConstraint(settings.node)],
   })
+
+export const takesWebPort = (published: number | null | undefined): boolean =>
+  proxyPorts.some((port) => port === published)

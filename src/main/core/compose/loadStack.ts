@@ -72,15 +72,15 @@ export function loadStack(source: StackSource): LoadResult {
   // Continue after errors, so that all mistakes are reported at once.
   problems.startStage()
   const merged = isReadable ? buildComposeFile(loaded, versions[0]?.written ?? '') : null
+  const routes = readProjectRecord(source)?.routes ?? {}
   // A Compose file that was written for a single host must first be adapted for Swarm.
   if (merged !== null && isSwarmCompatible) {
     problems.startStage()
     const nearestTo = (path: Path): Span | null => nearestSpanTo(trees, path)
     reportConversionProblems(merged, nearestTo, problems)
-    warnAboutDaemonRejections(merged, nearestTo, problems)
+    warnAboutDaemonRejections(applyRoutes(merged, routes), nearestTo, problems)
   }
-  const file =
-    isValid && merged !== null ? applyRoutes(merged, readProjectRecord(source)?.routes ?? {}) : null
+  const file = isValid && merged !== null ? applyRoutes(merged, routes) : null
   return { file, builds, problems: problems.all, check: buildStackCheck(loaded, file, isSwarmCompatible) }
 }
 

@@ -2,6 +2,7 @@
 // so that removing a domain publishes the port again.
 import { isDeepStrictEqual } from 'node:util'
 import { PROJECT_KEY, readProjectRecord, type ProjectRoutes } from '../../../shared/compose/projectRecord.ts'
+import { takesWebPort } from '../../../shared/network/proxyService.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { YamlFile } from '../../../shared/yaml/yamlFile.ts'
 import { dropKey, mapIn } from '../../../shared/yaml/yamlNodes.ts'
@@ -36,8 +37,11 @@ export function applyRoutes(file: ComposeFile, routes: ProjectRoutes): ComposeFi
     if (joins) networks[key] = { name: route.network, external: true }
     return {
       ...service,
-      // Visitors could forge Traefik's headers on a published port.
-      ports: service.ports?.filter(({ target, protocol }) => target !== route.port || protocol === 'udp'),
+      // Visitors could forge Traefik's headers on a published port, and Traefik needs ports 80 and 443.
+      ports: service.ports?.filter(
+        ({ target, published, protocol }) =>
+          protocol === 'udp' || (target !== route.port && !takesWebPort(published)),
+      ),
       networks: joins ? { ...own, [key]: { hasNoAlias: true } } : own,
       deploy: { ...service.deploy, labels: { ...service.deploy?.labels, ...route.labels } },
     }

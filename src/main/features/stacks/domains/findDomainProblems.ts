@@ -1,7 +1,7 @@
 // Checks the routes of a project's services, and describes the ones that change.
 import type { ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import { proxyNetwork, proxyPorts } from '../../../../shared/network/proxyService.ts'
+import { proxyNetwork, takesWebPort } from '../../../../shared/network/proxyService.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { applyRoutes } from '../../../core/compose/projectRoutes.ts'
 import type { Planning } from '../plan/planningPhases.ts'
@@ -18,9 +18,6 @@ export const domainFinding = (
   item: null,
   place: null,
 })
-
-export const takesWebPort = (published: number | null | undefined): boolean =>
-  proxyPorts.some((port) => port === published)
 
 export function findDomainProblems(
   { file }: Planning,
@@ -58,10 +55,22 @@ export function findDomainProblems(
     const closes = closed.length > 0 && stored[name]?.port !== port
     const message = `Traefik will route ${formatList(domains)} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.`
     const isForeign = route.network !== '' && route.network !== proxyNetwork.name
-    return domainFinding(
-      'note',
-      message,
-      isForeign ? `${name} will be on Traefik’s network ${route.network}.` : '',
+    const taken = ports.filter(
+      (each) => each.target !== port && each.protocol !== 'udp' && takesWebPort(each.published),
     )
+    return [
+      domainFinding(
+        'note',
+        message,
+        isForeign ? `${name} will be on Traefik’s network ${route.network}.` : '',
+      ),
+      ...(stored[name] ? [] : taken).map(({ published }) =>
+        domainFinding(
+          'warning',
+          `${name} will no longer publish port ${published}, because Traefik needs it.`,
+          `Traefik handles HTTPS, so ${name} must not redirect to HTTPS itself.`,
+        ),
+      ),
+    ]
   })
 }

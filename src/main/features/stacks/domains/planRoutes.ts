@@ -11,6 +11,7 @@ import {
   readRoute,
   toRouterName,
 } from '../../../../shared/compose/projectDomains.ts'
+import { takesWebPort } from '../../../../shared/network/proxyService.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ComposeService } from '../../../core/compose/composeFile.ts'
@@ -19,7 +20,7 @@ import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/traefikLabels.ts'
 import { readExposedPorts } from '../../portForwarding/index.ts'
 import type { Planning } from '../plan/planningPhases.ts'
-import { domainFinding, findDomainProblems, takesWebPort } from './findDomainProblems.ts'
+import { domainFinding, findDomainProblems } from './findDomainProblems.ts'
 import { getPlannedProxy, type ProxySetup } from './proxySetupStep.ts'
 import { checkProxySetup } from './setUpProxy.ts'
 

@@ -73,7 +73,10 @@ export async function planSource(
   const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
   const routed = await planRoutes(planning)
   const edited = withRoutes(pinned?.source ?? versioned.source, routed.routes)
-  const { file } = await load(edited)
+  const { file, problems } = await load(edited)
+  // A domain closes a port, which Docker then cannot reject.
+  const remains = ({ code, message }: ComposeProblem): boolean =>
+    code !== 'compose.engineRefuses' || problems.some((each) => each.message === message)
 
   const { source, fileFingerprints } = removeSecretValues(planning, edited, file, versioned.requested)
   const options: PlanOptions = {
@@ -92,7 +95,7 @@ export async function planSource(
       ...(pinned?.findings ?? []),
       ...routed.findings,
       ...findHistoryProblems(source, planning),
-      ...unpinned.problems.filter(({ severity }) => severity === 'warning').map(toFinding),
+      ...unpinned.problems.filter((each) => each.severity === 'warning' && remains(each)).map(toFinding),
       ...listProjectNotes(source, planning.previousSources[0]),
       ...describeCrlfScripts([
         ...edited.files.flatMap(({ path, text, encoding }) =>
