@@ -24,6 +24,8 @@ export const backupSummary = backupManifest
   .extend({
     destination: z.string(),
     path: z.string(),
+    /** The version of the database that was backed up, from its image tag. */
+    version: z.string().nullish(),
     /**
      * How the backup was started. `legacy` means that an earlier release made the backup and did not record
      * its origin. Legacy backups are never deleted automatically.

@@ -158,7 +158,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
             ))}
           </div>
           <span className={typography.faint}>
-            {formatDataKind(data)}, stored in {backup.destination}.
+            {formatDataKind({ ...data, version: backup.version ?? null })}, stored in {backup.destination}.
           </span>
           {backup.withoutData === true && (
             <StatusLabel status="warn">Made while the service ran without its data</StatusLabel>

@@ -320,3 +320,9 @@ test.each([
     expect([row?.state, row?.why?.includes('restore the backup')]).toEqual(['outOfDate', isAdvised])
   },
 )
+
+test('keeps the database version of each backup after an upgrade', () => {
+  const backup = { ...backupAt('2026-12-23T03:01:00.000Z'), kind: 'postgres', image: 'postgres:15' } as const
+  const statuses = getBackupStatuses(prod, [], { data: [], nodes: [] }, [backup], [])
+  expect(statuses.flatMap(({ copies }) => copies)).toMatchObject([{ version: '15' }])
+})

@@ -17,6 +17,7 @@ import {
 import { volumeNames } from '../../../../shared/model/swarm/service.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
+import { parseImage } from '../../../core/docker/imageReference.ts'
 import { clusterTime, type ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { DataSnapshot, SwarmObjects } from './findClusterData.ts'
@@ -409,7 +410,7 @@ function summarize(backups: readonly StoredBackup[]): Pick<DataWithBackups, 'cop
   const drops = groupByDestination(backups).flatMap(findSizeDrops)
   const copies = backups.map((backup): BackupSummary => {
     const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
-    const { tested, earlierTest, empty, fileProblem } = backup
+    const { tested, earlierTest, empty, fileProblem, image, baseImage } = backup
     const undersized = drops.some(
       ({ full, small }) => createdAt >= small.createdAt && isSizeDrop(full, backup),
     )
@@ -421,6 +422,7 @@ function summarize(backups: readonly StoredBackup[]): Pick<DataWithBackups, 'cop
       encrypted,
       destination,
       path,
+      ...(backup.kind !== 'volume' && image !== null && { version: parseImage(baseImage ?? image).tag }),
       origin: isLegacy(backup) ? 'legacy' : backup.ruleId === undefined ? 'manual' : 'rule',
       ...(backup.restic === undefined ? {} : { incremental: true }),
       ...(tested === undefined ? {} : { tested }),
