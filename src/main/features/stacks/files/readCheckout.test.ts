@@ -18,3 +18,19 @@ test.each(['clean', 'process'])('does not run a folder’s own %s filter', async
   expect(await read()).toMatchObject({ commit, isDirty: true })
   expect(existsSync(marker)).toBe(false)
 })
+
+test('finds an edit in a submodule without running its filter', async () => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const theme = new TestRepository(join(repository.url, 'theme'))
+  theme.commit('Start', { '.gitattributes': 'page filter=a', page: 'one' })
+  repository.commit('Start', { readme: 'one' })
+  const [page, marker] = [join(theme.url, 'page'), join(theme.url, '.git', 'ran')]
+  theme.git('config', 'filter.a.clean', `touch ${marker}`)
+  const read = () => readCheckout(repository.url, new AbortController().signal)
+  utimesSync(page, 1, 1)
+  expect(await read()).toEqual(expect.not.objectContaining({ isDirty: true }))
+  writeFileSync(page, 'two')
+  expect(await read()).toMatchObject({ isDirty: true })
+  expect(existsSync(marker)).toBe(false)
+})

@@ -1,10 +1,12 @@
 // Finds the commit that a folder on this computer has checked out.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { stackCode, type StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getHeadCommit } from '../../../core/git/queryGit.ts'
 import { createGitRunner, type Git } from '../../../core/git/runGit.ts'
 
 const MAX_SUBJECT_CHARS = 200
-/** A submodule's files stay unchecked, because its configuration has its own filters. */
+/** Submodules are checked separately, because each has its own filters. */
 const STATUS = ['--no-optional-locks', 'status', '--porcelain', '-unormal', '--ignore-submodules=dirty']
 
 export const toCode = ({ commit, subject }: { readonly commit: string; readonly subject: string }) => ({
@@ -17,23 +19,38 @@ export async function readCheckout(folder: string, signal: AbortSignal): Promise
   const deps = { env: process.env }
   const git = createGitRunner(folder, deps, signal)
   try {
-    const [head, changes, first, isShallow] = await Promise.all([
+    const [head, isDirty, first, isShallow] = await Promise.all([
       getHeadCommit(folder, deps, signal),
-      // The line endings of a checkout on Windows are not changes.
-      disableOwnFilters(git).then((env) => git(['-c', 'core.autocrlf=input', ...STATUS], { env })),
+      hasChanges(folder, signal),
       git(['rev-list', '--first-parent', '--max-parents=0', 'HEAD', '--']),
       git(['rev-parse', '--is-shallow-repository']),
       git(['rev-parse', 'HEAD:./']),
     ])
     return stackCode.parse({
       ...toCode(head),
-      ...(changes !== '' && { isDirty: true }),
+      ...(isDirty && { isDirty }),
       ...(isShallow.trim() === 'false' && { firstCommit: first.trim() }),
     })
   } catch {
     signal.throwIfAborted()
     return undefined
   }
+}
+
+async function hasChanges(folder: string, signal: AbortSignal): Promise<boolean> {
+  const git = createGitRunner(folder, { env: process.env }, signal)
+  const env = await disableOwnFilters(git)
+  const [changes, index] = await Promise.all([
+    // The line endings of a checkout on Windows are not changes.
+    git(['-c', 'core.autocrlf=input', ...STATUS], { env }),
+    git(['ls-files', '--stage', '-z'], { fullOutput: true }),
+  ])
+  if (changes !== '') return true
+  const submodules = index.split('\0').flatMap((entry) => /^160000 [^\t]*\t(.*)$/s.exec(entry)?.[1] ?? [])
+  const checkedOut = submodules
+    .map((path) => join(folder, path))
+    .filter((path) => existsSync(join(path, '.git')))
+  return (await Promise.all(checkedOut.map((path) => hasChanges(path, signal)))).includes(true)
 }
 
 /** `git status` runs filters, and a downloaded folder could define any command as one. Returns Git's variables. */
