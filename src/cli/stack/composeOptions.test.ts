@@ -24,6 +24,9 @@ test.each([
   ],
   ['exec db -- ls -l', { command: ['ls', '-l'] }],
   ['run --rm --no-deps --no-TTY --entrypoint= web', { command: [], wantsTty: false, entrypoint: '' }],
+  ['--profile debug ps', { services: [] }],
+  ['down --timeout 30', { timeoutMs: 300_000 }],
+  ['down --timeout 30s', { timeoutMs: 30_000 }],
   ['down -v -p shop', { volumes: true, stack: 'shop' }],
 ])('reads %s as Compose does', (line, expected) => {
   expect(parse(line)).toMatchObject(expected)

@@ -45,6 +45,11 @@ const projectFlags: readonly Flag[] = [
   { name: 'project-name', short: 'p', value: 'NAME', help: 'name of the stack' },
   envFileFlag,
 ]
+const noProfileFlag: Flag = {
+  name: 'profile',
+  value: 'NAME',
+  help: 'no effect: the deployed services are used',
+}
 const conflictFlags: readonly Flag[] = [
   { name: 'keep-file', value: 'PATH', help: 'keep the app’s version of a changed file; repeatable' },
   { name: 'replace-file', value: 'PATH', help: 'replace it with the project’s version; repeatable' },
@@ -85,6 +90,7 @@ export const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
   up: [...upFlags, rollbackFlag, ...deployFlags, ...commonFlags],
   ps: [
     { name: 'all', short: 'a', help: 'no effect: stopped services are always listed' },
+    noProfileFlag,
     { name: 'services', help: 'print only the services’ names' },
     ...projectFlags,
     ...commonFlags,
@@ -97,21 +103,24 @@ export const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
     { name: 'no-log-prefix', help: 'leave out the task’s name' },
     { name: 'no-color', help: 'no effect: the output has no color' },
     indexFlag,
+    noProfileFlag,
     ...projectFlags.map(({ short, ...flag }) => (short === 'f' ? flag : { ...flag, short })),
     ...clusterFlags,
   ],
-  exec: [...commandFlags, indexFlag, ...projectFlags, ...clusterFlags],
+  exec: [...commandFlags, indexFlag, noProfileFlag, ...projectFlags, ...clusterFlags],
   run: [
     ...commandFlags,
     { name: 'entrypoint', value: 'COMMAND', help: 'replace the image’s entrypoint' },
     { name: 'rm', help: 'no effect: the task is always removed' },
     { name: 'no-deps', help: 'no effect: no other service is started' },
+    noProfileFlag,
     ...projectFlags,
     ...clusterFlags,
   ],
   down: [
     { name: 'volumes', short: 'v', help: 'also delete the stack’s volumes, except for mounted folders' },
     { name: 'remove-orphans', help: 'no effect: the whole stack is removed' },
+    noProfileFlag,
     { name: 'dry-run', help: 'show what would be removed' },
     { name: 'yes', short: 'y', help: 'skip confirmation, even if data is lost' },
     ...projectFlags,

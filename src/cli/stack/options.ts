@@ -114,7 +114,9 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     return result.data
   }
   const files = [...allValues('compose-file').flatMap((each) => each.split(',')), ...allValues('file')]
-  const timeoutMs = Math.ceil((parseDuration(lastValue('timeout') ?? '5m') ?? 0) / 1e6)
+  // For Compose's down, a number is the time until SIGKILL. Swarm takes that time from each service.
+  const timeout = allValues('timeout').findLast((each) => verb !== 'down' || !/^\d+$/.test(each))
+  const timeoutMs = Math.ceil((parseDuration(timeout ?? '5m') ?? 0) / 1e6)
   const takesServices = hasCommand || verb === 'ps' || verb === 'logs'
   const projectName = lastValue('project-name')
   const [stack, revision, ...rest] = [
