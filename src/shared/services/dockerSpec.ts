@@ -45,6 +45,7 @@ export type ContainerSpec = Fields<{
   Args: readonly string[]
   Env: readonly string[]
   Dir: string
+  Hostname: string
   User: string
   Init: boolean
   StopSignal: string

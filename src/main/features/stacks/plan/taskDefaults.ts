@@ -1,11 +1,11 @@
-// The health check and init process that shorten a project's deploys. Changing either restarts the tasks.
+// The default health check, init process and host name of a project's tasks. Changing one restarts the tasks.
 import { createHash } from 'node:crypto'
 import { ignoresStartInterval } from '../../../../shared/model/swarm/node.ts'
 import type { ContainerSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { stableStringify, withPath } from '../../../../shared/util/json.ts'
 import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
 import { buildStartupCheck, isStartupCheck } from '../../images/index.ts'
-import { canonicalizeSpec } from '../../services/index.ts'
+import { canonicalizeSpec, replicaCount } from '../../services/index.ts'
 import {
   canRunTwice,
   isPortCheckOff,
@@ -30,6 +30,7 @@ const PORT_LIMIT_S = { proxied: 300, published: 120 }
 /** The entrypoints of the Node.js, PHP and Temurin images only run the command. Others, such as s6, may need to be PID 1. */
 const PLAIN_ENTRYPOINT = /^(|docker-entrypoint\.sh|docker-php-entrypoint|\/__cacert_entrypoint\.sh)$/
 const INIT_PROGRAM = /(^|[/\s])(\w*[_-]?init|systemd|s6-[\w-]+|tini|runsvdir)(\s|$)/
+const RABBITMQ_DATA = /^\/var\/lib\/rabbitmq(\/mnesia)?\/?$/
 
 export const containerOf = (spec: ServiceSpec | undefined): ContainerSpec =>
   spec?.TaskTemplate?.ContainerSpec ?? {}
@@ -84,6 +85,15 @@ export function withTaskDefaults(service: ProjectService, facts: UpdateFacts): S
   const Init = own.Init ?? (isSite(service, facts) ? undefined : needsInit)
   const Healthcheck = image || own.Healthcheck?.Test ? chooseCheck(service, image, facts) : kept.Healthcheck
   return withSettings(service, { Healthcheck, Init }, facts)
+}
+
+/** RabbitMQ stores its queues by host name, and Swarm gives each new task another name. */
+export function withStableHostname(spec: ServiceSpec, key: string): ServiceSpec {
+  const { Hostname, Mounts } = containerOf(spec)
+  const hasQueues = Mounts?.some(({ Target, Type }) => Type !== 'tmpfs' && RABBITMQ_DATA.test(Target ?? ''))
+  return hasQueues && !Hostname && replicaCount(spec) === 1
+    ? withPath(spec, ['TaskTemplate', 'ContainerSpec', 'Hostname'], key)
+    : spec
 }
 
 /** As PID 1, a program without a handler ignores SIGTERM, so each update would wait for SIGKILL. */

@@ -47,7 +47,7 @@ function plan(
   web: string,
   { as = 'project', live: specs = [], running = 1, nodes = 1, image = null, ...options }: Options = {},
 ) {
-  const text = `services: { web: { restart: always, hostname: v${options.version ?? 1}, ${web} }, ${options.others ?? ''} }\nvolumes: { data: }`
+  const text = `services: { web: { restart: always, working_dir: /v${options.version ?? 1}, ${web} }, ${options.others ?? ''} }\nvolumes: { data: }`
   const files = { 'compose.yml': text, Dockerfile: options.dockerfile ?? 'FROM web', ...options.files }
   const { source } = adaptStack(sourceOf(files), { stack: 'shop', choices: options.choices ?? {} })
   const record = readProjectRecord(source) ?? expect.fail('no record')
@@ -201,7 +201,7 @@ describe('the port check', () => {
   it('is named once, with the choice that removes it, and is no changed field', () => {
     const first = update(PLAIN, { image: SHELL })
     expect(first.Healthcheck).toMatchObject({ StartInterval: 4e9, StartPeriod: 130e9 })
-    expect(first.fields).toEqual(['hostname'])
+    expect(first.fields).toEqual(['working_dir'])
     expect(first.find('portCheck')).toMatchObject({
       message: 'shop_web (port 80) will get a health check.',
       fixes: [{ id: 'services.web.portCheck', way: 'off' }],
@@ -451,5 +451,25 @@ describe('a project’s Traefik', () => {
     expect(update(ROUTED, behind('earlier')).note).toContain('Traefik')
     expect(update(SITE, behind('earlier')).note).toBeUndefined()
     expect(update(ROUTED, behind('project')).note).toBeUndefined()
+  })
+})
+
+describe('RabbitMQ’s host name', () => {
+  const RABBIT = 'image: rabbitmq, volumes: ["data:/var/lib/rabbitmq"]'
+
+  it('is set when its task is replaced anyway, and then stays', () => {
+    const running = plan(RABBIT, { as: 'earlier' }).spec
+    expect(plan(RABBIT, { live: [running] })).toMatchObject({ changes: false, fields: [] })
+    const { Hostname, spec } = update(RABBIT)
+    expect([plan(RABBIT).Hostname, Hostname]).toEqual(['web', 'web'])
+    expect(plan(RABBIT, { version: 2, live: [spec] })).toMatchObject({ changes: false, Hostname: 'web' })
+  })
+
+  it.each([
+    [`${RABBIT}, hostname: own`, 'own'],
+    [`${RABBIT}, deploy: { replicas: 2 }`, undefined],
+    ['image: rabbitmq', undefined],
+  ])('is left alone with %s', (web, expected) => {
+    expect(plan(web).Hostname).toBe(expected)
   })
 })

@@ -12,6 +12,7 @@ import {
   DEFAULTS_LABEL,
   hasSameRequest,
   keepTaskDefaults,
+  withStableHostname,
   withTaskDefaults,
 } from './taskDefaults.ts'
 
@@ -24,8 +25,11 @@ export function withUpdateDefaults(service: ProjectService, facts: UpdateFacts):
   const canonical = (spec: ServiceSpec) => canonicalizeSpec(spec, networkNames(facts.live.networks))
   const current = canonical(service.live?.spec ?? {})
   const kept = keepTaskDefaults(service, facts)
-  const running = [kept, withTaskSwitchOptions(kept)].find((each) => !restartsTasks(current, canonical(each)))
-  const spec = running ?? withTaskSwitchOptions(withTaskDefaults(service, facts))
+  const running = [kept, withStableHostname(kept, service.key), withTaskSwitchOptions(kept)].find(
+    (each) => !restartsTasks(current, canonical(each)),
+  )
+  const spec =
+    running ?? withTaskSwitchOptions(withStableHostname(withTaskDefaults(service, facts), service.key))
   if (spec.UpdateConfig || needsMountsAlone(service, facts)) return spec
   const startFirst = { ...spec, UpdateConfig: UPDATE_CONFIG, RollbackConfig: spec.RollbackConfig ?? POLICY }
   const unchanged = [spec, startFirst].find((each) => isDeepStrictEqual(canonical(each), current))
