@@ -52,8 +52,7 @@ function listClasses(css: string): Set<string> {
   return new Set(selectors.join().match(/(?<=\.)[a-z_][\w-]*/gi))
 }
 
-// Node.js 24.0 has no `import.meta.main`.
-if (process.argv[1] === import.meta.filename) {
+if (import.meta.main) {
   const problems = findMissingClasses(join(import.meta.dirname, '../src/renderer'))
   for (const problem of problems) console.error(`src/renderer/${problem}`)
   if (problems.length > 0) process.exitCode = 1

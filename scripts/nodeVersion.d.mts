@@ -1,3 +1,2 @@
 export const root: string
-export function requireNode(): Promise<void>
-export function isEnough(version: string): boolean
+export function requireNode(): void

@@ -1,7 +1,13 @@
-import { expect, it } from 'vitest'
-import { isEnough } from './nodeVersion.mjs'
+import { expect, it, vi } from 'vitest'
+import { requireNode } from './nodeVersion.mjs'
 
-it('accepts Node 22.18 and later, except 23', () => {
-  expect(['22.18.0', '22.20.1', '24.0.0', '26.1.0'].filter(isEnough)).toHaveLength(4)
-  expect(['20.20.2', '22.17.9', '23.11.1', '18.0.0', ''].filter(isEnough)).toEqual([])
+it.each([
+  ['25.9.0', [[1]]],
+  ['26.0.0', []],
+])('on Node.js %s, exits with %j', (node, exits) => {
+  vi.spyOn(process, 'versions', 'get').mockReturnValue({ ...process.versions, node })
+  vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  const exit = vi.spyOn(process, 'exit').mockImplementation(vi.fn<() => never>())
+  requireNode()
+  expect(exit.mock.calls).toEqual(exits)
 })

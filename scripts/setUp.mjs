@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { endWithParent } from '../src/main/core/platform/endWithParent.mjs'
 import { requireNode, root } from './nodeVersion.mjs'
 
-/** Installs missing or outdated packages, then checks the Node.js version. Exits with code 1 if either fails. */
+/** Checks the Node.js version, then installs missing or outdated packages. Exits with code 1 if either fails. */
 export async function setUp() {
+  requireNode()
   endWithParent()
   const reason = whyInstall(root)
   if (reason !== null) await install(reason)
-  await requireNode()
 }
 
 /**
@@ -22,10 +22,8 @@ export function whyInstall(folder) {
   const present = packagesOf(join(folder, 'node_modules', '.package-lock.json'))
   if (present === null) return 'The packages are not installed yet'
   const locked = packagesOf(join(folder, 'package-lock.json')) ?? {}
-  const isCurrent = ([path, { version, optional, link }]) =>
-    link === true ||
-    !path.startsWith('node_modules/') ||
-    (present[path] === undefined ? optional === true : present[path].version === version)
+  const isCurrent = ([path, { version, optional }]) =>
+    path === '' || (present[path] === undefined ? optional === true : present[path].version === version)
   return Object.entries(locked).every(isCurrent) ? null : 'package-lock.json has changed'
 }
 

@@ -13,7 +13,6 @@ beforeEach(() => {
   mkdirSync(join(folder, 'node_modules'))
   write('package-lock.json', {
     '': { version: '1.0.0' },
-    'scripts/node': { version: '1.0.0' },
     'node_modules/zod': { version: '4.0.0' },
     'node_modules/only-on-windows': { version: '1.0.0', optional: true },
   })

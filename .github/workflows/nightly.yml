@@ -17,7 +17,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci
       # Skip `package`, which has its own job.
       - id: list
@@ -30,7 +30,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci
       - run: npm run images:outdated
       # The bundled libraries are development dependencies too.
@@ -49,11 +49,11 @@ jobs:
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends ca-certificates git
+          apt-get install -q -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci
       - run: npm run test:all -- --package
 
@@ -69,11 +69,11 @@ jobs:
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends ca-certificates git
+          apt-get install -q -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci
       # The lab's node copies this file, and cannot reach the container's resolver on 127.0.0.11.
       - run: echo 'nameserver 1.1.1.1' >/etc/resolv.conf
@@ -101,11 +101,11 @@ jobs:
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends ca-certificates git
+          apt-get install -q -y --no-install-recommends ca-certificates git libatomic1
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci
       # The tests install SeaweedFS and Traefik from conda-forge.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0

@@ -22,11 +22,11 @@ jobs:
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends ca-certificates curl git openssh-client procps wget
+          apt-get install -q -y --no-install-recommends ca-certificates curl git libatomic1 openssh-client procps wget
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci
       # The tests install SeaweedFS, restic and Traefik from conda-forge.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
@@ -49,7 +49,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - name: Check that the tag matches package.json
         if: github.ref_type == 'tag'
         shell: bash
@@ -108,7 +108,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci
       # `npm pack` runs scripts/prepare.mjs, which builds the app.
       - name: Build the command-line package

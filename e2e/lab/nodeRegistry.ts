@@ -1,17 +1,18 @@
-// An npm registry on loopback. It serves the Node.js package from node_modules, which an install uploads to the server.
+// An npm registry on loopback. It serves the pinned Node.js package, which an install uploads to the server.
 import { once } from 'node:events'
 import { createReadStream, statSync } from 'node:fs'
 import { createServer } from 'node:http'
-import { join } from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
 import { pack } from 'tar-stream'
-import { NODE_VERSION } from '../../src/main/features/alwaysOnHost/install/nodeRuntime.ts'
+import { ensureNode } from '../../src/cli/ensureNodeVersion.ts'
+import { NODE_VERSION } from '../../src/main/core/platform/nodeVersions.ts'
 
 const packageName = `node-linux-${process.arch}`
-const executable = join(import.meta.dirname, '../../node_modules', packageName, 'bin/node')
 
 export async function startNodeRegistry() {
+  const executable = await ensureNode('The lab serves the pinned Node.js')
+  if (executable === null) throw new Error('The pinned Node.js is unavailable.')
   const registry = {
     /** If set, this text is served as the executable. */
     replacement: null as string | null,

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the Windows build of Node.js under Wine. Needs root on Debian, and 3 GB in $WINE_ROOT (default
-# /var/tmp/swarmdeck-wine). Debian 12's Wine cannot run Node.js 24, so Debian 13's is unpacked there.
+# /var/tmp/swarmdeck-wine). Debian 12's Wine cannot run a current Node.js, so Debian 13's is unpacked there.
 #
 #   wine.sh prepare VERSION    install Wine and this Node.js, and copy the working tree and its build to C:\src
 #   wine.sh node FOLDER ARG…   run node.exe in FOLDER, which is relative to C:\ ($WINE_ROOT/home/wine/drive_c)

@@ -23,12 +23,7 @@ function start(...args: string[]) {
   folders.push(dataDir)
   const file = resolve(import.meta.dirname, '../../out/main/headless.js')
   const child = spawn(process.execPath, [file, '--data', dataDir, ...args], {
-    env: {
-      ...process.env,
-      HOME: dataDir,
-      USERPROFILE: dataDir,
-      NODE_OPTIONS: '--disable-warning=ExperimentalWarning',
-    },
+    env: { ...process.env, HOME: dataDir, USERPROFILE: dataDir },
   })
   children.push(child)
   const output = { out: '', err: '' }

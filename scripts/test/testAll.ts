@@ -4,7 +4,6 @@ import { argv } from 'node:process'
 
 const SUITES = new Map<string | undefined, () => Promise<unknown>>([
   ['--chaos', () => import('./testChaos.ts')],
-  ['--oldest-node', () => import('./testOldestNode.ts')],
   ['--package', () => import('./testPackage.ts')],
   ['--templates', () => import('./testTemplates.ts')],
   ['--vm', () => import('./testVm.ts')],

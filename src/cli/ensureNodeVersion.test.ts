@@ -19,14 +19,29 @@ function runWithFakeNpm(...npm: readonly string[]) {
   })
 }
 
+function download(script: string) {
+  const bin = `$3/node_modules/node-linux-${process.arch}/bin`
+  return runWithFakeNpm(
+    `mkdir -p ${bin}`,
+    `printf '#!/bin/sh\\n${script}' >${bin}/node`,
+    `chmod +x ${bin}/node`,
+  )
+}
+
+it('names the package to install if the downloaded Node lacks libatomic', { tags: 'linux' }, async () => {
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  expect(await download('echo libatomic.so.1: cannot open shared object file >&2; exit 127')).toBeNull()
+  expect(await runWithFakeNpm('exit 1')).toBeNull()
+  expect(stderr).toHaveBeenLastCalledWith(expect.stringContaining('apt-get install -y libatomic1'))
+})
+
 it('downloads Node once, and leaves nothing behind after a failure', { tags: 'linux' }, async () => {
   const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
   expect(await runWithFakeNpm('exit 1')).toBeNull()
   expect(stderr).toHaveBeenLastCalledWith(expect.stringContaining('Check your connection'))
   expect(readdirSync(join(folder, 'swarmdeck'))).toEqual([])
 
-  const bin = `node_modules/node-linux-${process.arch}/bin`
-  const node = await runWithFakeNpm(`mkdir -p $3/${bin} && touch $3/${bin}/node`)
+  const node = await download('exit 0')
   expect(existsSync(node ?? '')).toBe(true)
   expect(await runWithFakeNpm('exit 1')).toBe(node)
 })

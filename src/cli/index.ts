@@ -5,7 +5,7 @@
 import { homedir } from 'node:os'
 import { resolve } from 'node:path'
 import { parseCommand, usage } from './arguments.ts'
-import { isNodeSupported, MIN_NODE_VERSION } from './supportedNode.ts'
+import { isNodeSupported, MIN_NODE_VERSION } from '../main/core/platform/nodeVersions.ts'
 
 const loadProcessTools = () => import('../main/core/platform/endWithParent.mjs')
 
@@ -17,7 +17,6 @@ else if (command.kind === 'serve') await serve(command.args)
 else if (command.kind === 'stack') {
   const { verb, args } = command
   await runOnSupportedNode([verb, ...args], async () => {
-    hideExperimentalWarnings()
     // The commands for stack files usually run in pipelines, and leave the home folder untouched.
     if (['up', 'exec', 'ps', 'logs'].includes(verb)) await cacheCompiledCode()
     // These commands make no HTTPS request, so they skip loading the certificates, which would slow their start.
@@ -92,7 +91,6 @@ function explainMissingElectron(electronPackage: string | null): string {
 async function serve(args: readonly string[]): Promise<void> {
   process.exitCode = undefined
   await runOnSupportedNode(['serve', ...args], async () => {
-    hideExperimentalWarnings()
     process.argv.splice(2, Infinity, ...args)
     await import('../main/headless.ts')
   })
@@ -104,7 +102,7 @@ async function runOnSupportedNode(args: readonly string[], work: () => Promise<v
   const { ensureNode } = await import('./ensureNodeVersion.ts')
   const { runInstead } = await loadProcessTools()
   const node = await ensureNode(
-    `Swarmdeck needs Node.js ${MIN_NODE_VERSION} or newer (except 23), but you are running ${process.versions.node}`,
+    `Swarmdeck needs Node.js ${MIN_NODE_VERSION} or newer, but you are running ${process.versions.node}`,
   )
   process.exitCode = node === null ? 1 : await runInstead(node, [process.argv[1] ?? '', ...args])
 }
@@ -114,13 +112,4 @@ async function cacheCompiledCode(): Promise<void> {
   const { platform, env } = process
   const folder = resolve(homedir(), env.XDG_CACHE_HOME || '.cache', 'swarmdeck', 'code')
   startCompileCache({ folder, entryFile: import.meta.filename, platform, env })
-}
-
-/** Node 22 warns on every start that SQLite is experimental. */
-function hideExperimentalWarnings(): void {
-  const printers = process.listeners('warning')
-  process.removeAllListeners('warning')
-  process.on('warning', (warning) => {
-    if (warning.name !== 'ExperimentalWarning') for (const print of printers) print(warning)
-  })
 }

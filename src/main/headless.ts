@@ -42,8 +42,7 @@ async function main(): Promise<void> {
   const { token, tokenFile } = loadStartupToken(options, env)
   const secrets = openHostSecretStore(options)
   trustSystemCertificates()
-  const proxyWarning = fetchThroughProxy(env)
-  if (proxyWarning !== null) console.error(`swarmdeck: ${proxyWarning}`)
+  fetchThroughProxy(env)
   const user = osUser(env)
   const outDir = resolve(import.meta.dirname, '..')
   // A build that the desktop app installed is never replaced in place, so its pages need not stay in memory.

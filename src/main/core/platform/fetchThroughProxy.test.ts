@@ -27,7 +27,7 @@ afterEach(() => {
 })
 
 it('sends requests through the proxy, except for localhost and NO_PROXY hosts', async () => {
-  expect(fetchThroughProxy({ HTTPS_PROXY: address, NO_PROXY: 'inside.invalid' })).toBeNull()
+  fetchThroughProxy({ HTTPS_PROXY: address, NO_PROXY: 'inside.invalid' })
   await expect(fetch('https://hooks.invalid/x')).rejects.toThrow()
   expect(proxiedUrls).toEqual(['hooks.invalid:443'])
   await expect(fetch('https://inside.invalid/')).rejects.toThrow()

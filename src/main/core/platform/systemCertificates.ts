@@ -5,8 +5,6 @@ import tls from 'node:tls'
  * are not affected, because they name their authority.
  */
 export function trustSystemCertificates(): void {
-  // Added in Node.js 22.19 and 24.5.
-  if (!('setDefaultCACertificates' in tls)) return
   tls.setDefaultCACertificates([
     ...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')]),
   ])

@@ -1,6 +1,6 @@
 // Reads the golden files, which hold the requests that the real Docker CLI sent for each sample stack file.
 // To regenerate them, run:
-//   node_modules/.bin/node src/testing/compose/corpus/goldens.ts [part of a file's name]
+//   node src/testing/compose/corpus/goldens.ts [part of a file's name]
 // This needs the base systems from `e2e/lab/lab.sh base trixie` and `e2e/lab/lab.sh base sid`.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,7 +1,7 @@
 // Deploys a stack twice with the Docker CLI. Records the state after the first deploy, and the requests of the
 // second deploy.
 // To regenerate the recordings, run:
-//   node_modules/.bin/node src/testing/compose/corpus/updates.ts
+//   node src/testing/compose/corpus/updates.ts
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'

@@ -2,6 +2,7 @@
 import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
+import { NODE_VERSION } from '../../../core/platform/nodeVersions.ts'
 import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
 import {
   BUILD_DIR_PREFIX,
@@ -11,7 +12,7 @@ import {
   UPDATE_DIR,
 } from '../../../core/platform/servicePaths.ts'
 import { activateBuild } from './activateBuild.ts'
-import { NODE_PATH, NODE_VERSION } from './nodeRuntime.ts'
+import { NODE_PATH } from './nodeRuntime.ts'
 
 const signal = new AbortController().signal
 const [OLD, NEW] = [`${BUILD_DIR_PREFIX}old`, `${BUILD_DIR_PREFIX}new`]

@@ -1,14 +1,8 @@
 // install.lab.ts runs the inspection on a supported server. These tests cover the servers that the lab lacks.
-import { createHash } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import nodePackages from '../../../../../scripts/node/package.json' with { type: 'json' }
-import { root } from '../../../../../scripts/nodeVersion.mjs'
 import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
 import { SERVE_OPTIONS } from '../../../core/platform/servicePaths.ts'
 import { describeLowMemory, planInstallation } from './inspectServer.ts'
-import { NODE_CHECKSUMS, NODE_VERSION } from './nodeRuntime.ts'
 
 const disk = (freeKiB: number, mount = '/') => `/dev/sda1 9000000 100 ${freeKiB} 50% ${mount}`
 const supported = {
@@ -16,8 +10,8 @@ const supported = {
   machine: 'aarch64',
   systemd: 'yes',
   glibc: '2.28',
-  installDisk: disk(260_000),
-  dataDisk: disk(260_000),
+  installDisk: disk(290_000),
+  dataDisk: disk(290_000),
 }
 const serverWith = (changes: Record<string, string>) => {
   const text = Object.entries({ ...supported, ...changes }).map((line) => line.join(' '))
@@ -34,7 +28,7 @@ it.each([
   [{ glibc: '' }, 'glibc 2.28'],
   [{ missing: 'gzip' }, 'lacks gzip'],
   [{ readOnly: '/usr/local/lib' }, '/usr/local/lib is read-only'],
-  [{ dataKiB: '50000' }, 'but needs 312 MB'],
+  [{ dataKiB: '50000' }, 'but needs 342 MB'],
   [{ dataDisk: disk(1000, '/my disk') }, 'only 1 MB free on /my disk, but needs 100 MB'],
   [{ user: 'ops', command: '/usr/bin/node /opt/cli.js serve --port 80 --data /srv' }, 'custom unit'],
   [{ dataElsewhere: 'yes' }, 'custom unit or data folder'],
@@ -67,10 +61,11 @@ it('keeps the port and account of an existing service', () => {
   })
 })
 
-it('pins the Node.js that the tests run on', () => {
-  expect(new Set(Object.values(nodePackages.optionalDependencies))).toEqual(new Set([NODE_VERSION]))
-  for (const [architecture, checksum] of Object.entries(NODE_CHECKSUMS)) {
-    const file = join(root, 'node_modules', `node-linux-${architecture}`, 'bin', 'node')
-    if (existsSync(file)) expect(createHash('sha256').update(readFileSync(file)).digest('hex')).toBe(checksum)
-  }
+it.each([
+  [{ lacksLibatomic: 'apt-get' }, 'apt-get update && apt-get install -y libatomic1'],
+  [{ lacksLibatomic: 'dnf', sudo: 'ops' }, 'sudo dnf install -y libatomic'],
+  [{ lacksLibatomic: 'unknown' }, null],
+])('refuses a server with %o, and offers %s', (changes, command) => {
+  const fixes = command === null ? [] : [{ kind: 'shell', command, node: 'server' }]
+  expect(() => plan(changes)).toThrow(expect.objectContaining({ code: 'input.invalid', fixes }))
 })

@@ -1,5 +1,6 @@
 // Checks whether a server can run the always-on host, without changing anything.
 import { AppError } from '../../../../shared/errors.ts'
+import type { Fix } from '../../../../shared/fix.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
 import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
 import {
@@ -23,6 +24,11 @@ const IDLE_MEMORY_MB = 200
 /** Includes 268 MB for scrypt. */
 const BACKUP_MEMORY_MB = 500
 const ARCHITECTURES: Readonly<Record<string, Architecture>> = { x86_64: 'x64', aarch64: 'arm64' }
+const INSTALL_LIBATOMIC = new Map([
+  ['apt-get', ['apt-get update', 'apt-get install -y libatomic1']],
+  ['dnf', ['dnf install -y libatomic']],
+  ['zypper', ['zypper install -y libatomic1']],
+])
 
 const INSPECT_SCRIPT = `
 echo "name $(uname -n)"
@@ -34,6 +40,11 @@ getconf GNU_LIBC_VERSION 2>/dev/null
 for program in gzip sha256sum useradd runuser ssh-keygen systemd-run; do
   command -v $program >/dev/null || echo "missing $program"
 done
+if libraries=$(ldconfig -p 2>/dev/null) && ! echo "$libraries" | grep -qF libatomic.so.1; then
+  for program in ${[...INSTALL_LIBATOMIC.keys()].join(' ')} unknown; do command -v $program >/dev/null && break; done
+  echo "lacksLibatomic $program"
+fi
+echo "sudo $SUDO_USER"
 sed -n 's/^MemAvailable: */memory /p; s/^SwapFree: */swap /p' /proc/meminfo 2>/dev/null
 disk() {
   folder=$2
@@ -93,8 +104,8 @@ export interface Installation {
 /** Returns how to install on the server. Throws if the server is unsupported or lacks disk space. */
 export function planInstallation(server: Pick<Server, 'name' | 'lines'>): Installation {
   const { name, lines } = server
-  const unsupported = (reason: string, hint = 'Choose another server.') =>
-    new AppError('input.invalid', `${name} cannot be the always-on host, because ${reason}.`, { hint })
+  const unsupported = (reason: string, hint = 'Choose another server.', fixes: Fix[] = []) =>
+    new AppError('input.invalid', `${name} cannot be the always-on host, because ${reason}.`, { hint, fixes })
   const architecture = ARCHITECTURES[lines.first('machine')]
   if (lines.first('system') !== 'Linux' || architecture === undefined)
     throw unsupported(
@@ -115,6 +126,17 @@ export function planInstallation(server: Pick<Server, 'name' | 'lines'>): Instal
       `it lacks ${lines.all('missing').join(', ')}`,
       'Install the missing programs, then try again.',
     )
+  if (lines.has('lacksLibatomic')) {
+    const prefix = lines.first('sudo') === '' ? '' : 'sudo '
+    const command = INSTALL_LIBATOMIC.get(lines.first('lacksLibatomic'))
+      ?.map((step) => prefix + step)
+      .join(' && ')
+    throw unsupported(
+      'it lacks libatomic, which Node.js needs',
+      'Install that library, then try again.',
+      command === undefined ? [] : [{ kind: 'shell', command, node: name }],
+    )
+  }
   if (lines.has('readOnly')) throw unsupported(`${lines.first('readOnly')} is read-only`)
   assertStandardService(server)
 

@@ -113,10 +113,20 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
     await onHost('mount -t tmpfs -o size=50m tmpfs /usr/local/lib')
     const refused = client.alwaysOn.install({ target: target() })
     await expect(refused).rejects.toThrow(
-      /only 52 MB free on \/usr\/local\/lib, but needs 160 MB.*Nothing was changed/,
+      /only 52 MB free on \/usr\/local\/lib, but needs 190 MB.*Nothing was changed/,
     )
     expect(await onHost('ls /usr/local/lib; umount /usr/local/lib')).toBe('')
     expect(await listChanges()).toBe('')
+  })
+
+  it('refuses a server without libatomic before it changes anything, and its command installs the library', async () => {
+    await onHost('dpkg --remove libatomic1')
+    const error = await client.alwaysOn.install({ target: target() }).catch((thrown: unknown) => thrown)
+    const command = 'sudo apt-get update && sudo apt-get install -y libatomic1'
+    expect(error).toMatchObject({ fixes: [{ kind: 'shell', command, node: 'node2' }] })
+    expect(await listChanges()).toBe('')
+    await onHost(command)
+    await client.alwaysOn.planInstall({ target: target() })
   })
 
   it('refuses a server that forwards no ports', async () => {

@@ -1,5 +1,6 @@
 // The steps that install this build as a service, or replace another build with it. Each step can be repeated.
 import { AppError } from '../../../../shared/errors.ts'
+import { NODE_VERSION } from '../../../core/platform/nodeVersions.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { AppDeps } from '../../../core/deps.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -16,7 +17,7 @@ import {
   type Installation,
   type Server,
 } from './inspectServer.ts'
-import { NODE_VERSION, uploadNode } from './nodeRuntime.ts'
+import { uploadNode } from './nodeRuntime.ts'
 import { askService, waitForOperations } from './runningService.ts'
 import { getBuildDir, uploadBuild } from './uploadBuild.ts'
 
