@@ -28,7 +28,7 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
       readServerAddresses(await nodeConnections.connectedHost(connectionId, signal), signal),
     details: async ({ connectionId }, { signal }) => {
       const [details, outdatedAddress] = await Promise.all([
-        readSwarmDetails(await clusters.engine(connectionId, signal), unlockKeys, signal),
+        clusters.engine(connectionId, signal).then((engine) => readSwarmDetails(engine, unlockKeys, signal)),
         clusters.goneAddress(connectionId, signal),
       ])
       return { ...details, goneAddress: outdatedAddress }

@@ -15,7 +15,7 @@ export async function findBusyMounts(spec: RawSpec, nodeId: string, context: Pre
   const [databases, oneOffs, volumes] = await Promise.all([
     readServices(ids, context),
     readOneOffs(engine, signal),
-    readNodeVolumes(await (await nodeHost(nodeId, signal)).engine(signal), signal),
+    nodeHost(nodeId, signal).then(async (host) => readNodeVolumes(await host.engine(signal), signal)),
   ])
   const facts = { ...context, nodes: state.nodes, removedIds: new Set<string>() }
   const others = oneOffs.filter(({ isActive, Spec }) => isActive && Spec.Name !== spec.Name)

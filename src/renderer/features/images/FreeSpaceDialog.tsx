@@ -66,7 +66,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
         : planNodes(inventory, options, Date.parse(inventory.asOf)).toSorted((a, b) => b.bytes - a.bytes),
     [inventory, options],
   )
-  const selectedPlans = plans.filter(({ nodeId }) => !excluded.has(nodeId))
+  const selectedPlans = useMemo(() => plans.filter(({ nodeId }) => !excluded.has(nodeId)), [plans, excluded])
   const bytes = sum(selectedPlans.map((plan) => plan.bytes))
   const commands = useMemo(() => spaceCommands(selectedPlans), [selectedPlans])
   const hasItems = selectedPlans.some(({ itemsToRemove }) => itemsToRemove.length > 0)

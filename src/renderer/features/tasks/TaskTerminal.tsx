@@ -97,6 +97,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
     if (!isLoaded || blocked !== null) return
     hasStarted.current = true
     const existing = activeTerminal ?? dockedTerminal
+    // oxlint-disable-next-line react/set-state-in-effect -- starts a terminal in the main process
     if (existing === null) void open()
     else moveToPage(existing)
     // oxlint-disable-next-line react/exhaustive-deps -- runs once, after the terminal list has loaded

@@ -31,7 +31,6 @@ export function QuorumDiagram({ managers, href }: QuorumDiagramProps) {
   const width = widest * STEP_X_PX + 2
   const height = (rows.length - 1) * STEP_Y_PX + 2 * RADIUS_PX + 2
   const unreachableCount = ordered.filter((manager) => !manager.reachable).length
-  let next = 0
   return (
     <svg
       className={classes.quorum}
@@ -42,7 +41,7 @@ export function QuorumDiagram({ managers, href }: QuorumDiagramProps) {
     >
       {rows.flatMap((length, row) =>
         Array.from({ length }, (_, column) => {
-          const manager = ordered[next++]
+          const manager = ordered[rows.slice(0, row).reduce((index, size) => index + size, column)]
           if (manager === undefined) return null
           const x = width / 2 + (column - (length - 1) / 2) * STEP_X_PX
           const y = RADIUS_PX + 1 + row * STEP_Y_PX

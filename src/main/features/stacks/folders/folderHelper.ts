@@ -91,7 +91,10 @@ async function runHelper<T>(
   const host = await nodeHost(node.id, signal)
   const name = isExclusive ? `${MOVE_HELPER_PREFIX}files-${volume}` : createScratchName()
   if (isExclusive)
-    await Promise.all([removeScratch(host, name), cleanUpScratch(await host.engine(signal), signal)])
+    await Promise.all([
+      removeScratch(host, name),
+      host.engine(signal).then((engine) => cleanUpScratch(engine, signal)),
+    ])
   try {
     const { shell } = await openVolumeShell(
       (each) => host.engine(each),

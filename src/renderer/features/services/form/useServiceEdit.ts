@@ -84,6 +84,7 @@ export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit
   }
   const syncWithCurrentSpec = useEffectEvent(() => rebase({ baseline, values }))
   const currentSpecKey = stableStringify(currentSpec)
+  // oxlint-disable-next-line react/set-state-in-effect -- follows the service in the cluster
   useEffect(() => syncWithCurrentSpec(), [currentSpecKey])
 
   const fieldChanges = useMemo(() => {

@@ -201,6 +201,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const asksToDiscard = wantsNewest && !hasConflicts && losesEdits(latestFilesQuery.data)
   useEffect(() => {
     if (wantsNewest && latestFilesQuery.data !== undefined && !hasConflicts && !asksToDiscard)
+      // oxlint-disable-next-line react/set-state-in-effect -- applies the result of a query
       void replaceFiles(latestFilesQuery.data)
     // Run this effect only when newly fetched files arrive, or the deployed files show that nothing is lost.
     // oxlint-disable-next-line react/exhaustive-deps
