@@ -35,8 +35,11 @@ export const auditEntry = z.object({
 })
 export type AuditEntry = z.infer<typeof auditEntry>
 
+export const searchedFields = auditEntry.omit({ id: true, at: true, connectionName: true })
+export type SearchedEntry = z.infer<typeof searchedFields>
+
 /** A stack-scoped token can see the entry only if it has access to these resources. */
-export function auditEntryResources({ what, target }: AuditEntry): StackResources {
+export function auditEntryResources({ what, target }: SearchedEntry): StackResources {
   if (/^(?:service\.|task\.|terminal\.open|port\.forward|volume\.(?:un)?mount)/.test(what))
     return serviceOfTask(target)
   const kind = (['stack', 'secret', 'config', 'network', 'volume'] as const).find((each) =>

@@ -126,6 +126,8 @@ export interface AcceptedAction {
    * healthy on this version. Returns undefined if healthy tasks would not show that the deploy worked.
    */
   readonly version?: () => string | undefined
+  /** Called after a failure. True if the services and their data are as before, so that it is not a problem. */
+  readonly isUnchanged?: () => boolean
   /** Called after a success. */
   readonly advice?: () => Advice[]
   readonly onEnd?: (state: OperationState, detail: string) => void

@@ -1,7 +1,12 @@
 // The audit log records each action with its user, command line and outcome.
-import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
+import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { auditEntry, type AuditEntry } from '../../../shared/model/audit.ts'
+import {
+  auditEntry,
+  searchedFields,
+  type AuditEntry,
+  type SearchedEntry,
+} from '../../../shared/model/audit.ts'
 import type { Log } from '../deps.ts'
 import { withStoreErrors } from './database.ts'
 import { createInstanceId, hasInstanceExited } from './processInstance.ts'
@@ -14,6 +19,8 @@ const failureNote = z.object({
   services: z.array(z.string()).optional(),
   /** The target had a service after the failure. */
   hasExisted: z.boolean().optional(),
+  /** A user saw the error, and nothing was left wrong. */
+  isHarmless: z.boolean().optional(),
   end: z.enum(['recovered', 'removed']).optional(),
 })
 export type FailureEntry = AuditEntry & { readonly failure: z.infer<typeof failureNote> }
@@ -31,10 +38,14 @@ export interface AuditLog {
     connectionId?: string | undefined
     limit: number
     before?: number | undefined
+    /** Includes the entries that belong to no connection. */
+    withShared?: boolean | undefined
+    matches?: ((entry: SearchedEntry) => boolean) | undefined
   }): AuditEntry[]
   /**
-   * Returns the actions that failed or were rolled back after `since`, except those of `ignoredUser`, and all
-   * later actions on their targets. Also returns failed deploys of a branch, whose rule keeps failing. Oldest first.
+   * Returns the actions that failed or were rolled back after `since`, except those of `ignoredUser`. Also returns
+   * recent failed deploys of a branch, whose rule keeps failing, and the last action of each kind and outcome on
+   * these targets. Oldest first.
    */
   listFromFailures(connectionId: string, since: string, ignoredUser: string): FailureEntry[]
   /** Adds facts to a failed action, whose entry stays unchanged. Never throws. */
@@ -111,36 +122,43 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
         ),
       )
     },
-    list: ({ connectionId, limit, before }) =>
+    list: ({ connectionId: id, limit, before, withShared, matches }) =>
       withStoreErrors('read the audit log', () => {
-        const conditions: string[] = []
-        const values: SQLInputValue[] = []
-        if (connectionId !== undefined) {
-          conditions.push('connection_id = ?')
-          values.push(connectionId)
-        }
-        if (before !== undefined) {
-          conditions.push('id < ?')
-          values.push(before)
-        }
-        const where = conditions.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
+        // Reading whole rows only to test them would take four times as long.
+        database.function('is_wanted', { varargs: true }, (connectionId, who, via, what, target, ...rest) => {
+          const [text, command, outcome, detail] = rest
+          const fields = { connectionId, who, via, what, target, text, command, outcome, detail }
+          return Number(matches?.(searchedFields.parse(fields)))
+        })
+        const select = `SELECT * FROM audit WHERE id < ?1 ${matches ? 'AND is_wanted(connection_id, who, via, what, target, text, command, outcome, detail)' : ''}`
+        // With a union, SQLite merges two index scans instead of sorting the log.
+        const ids = id === undefined ? [] : [id, ...(withShared ? [null] : [])]
+        const query = ids
+          .map((_, index) => `${select} AND connection_id IS ?${index + 3}`)
+          .join(' UNION ALL ')
         return database
-          .prepare(`SELECT * FROM audit ${where} ORDER BY id DESC LIMIT ?`)
-          .all(...values, limit)
+          .prepare(`${query || select} ORDER BY id DESC LIMIT ?2`)
+          .all(before ?? Number.MAX_SAFE_INTEGER, limit, ...ids)
           .map((each) => row.parse(each))
       }),
     listFromFailures: (connectionId, since, ignoredUser) =>
       withStoreErrors('read the audit log', () =>
         database
           .prepare(
-            `WITH latest AS (SELECT * FROM audit WHERE connection_id = ? ORDER BY id DESC LIMIT 300),
-               failed AS (SELECT target, MIN(id) AS first FROM latest
-                 WHERE outcome IN ('failed', 'rolledBack') AND ((at > ? AND who != ?) OR what = 'stack.deployNewest')
-                 GROUP BY target)
-             SELECT latest.*, COALESCE(document, '{}') AS note FROM latest JOIN failed USING (target)
-             LEFT JOIN documents ON name = 'failure ' || id WHERE id >= first ORDER BY id`,
+            `WITH failed AS (
+               SELECT id, target FROM audit INDEXED BY audit_failures WHERE connection_id = :connectionId
+                 AND outcome IN ('failed', 'rolledBack') AND at > :since AND who != :ignoredUser
+               UNION SELECT id, target FROM
+                 (SELECT * FROM audit WHERE connection_id = :connectionId ORDER BY id DESC LIMIT 300)
+                 WHERE outcome IN ('failed', 'rolledBack') AND what = 'stack.deployNewest')
+             SELECT audit.*, COALESCE(document, '{}') AS note FROM audit
+             LEFT JOIN documents ON name = 'failure ' || id
+             WHERE id IN (SELECT id FROM failed UNION SELECT max(id) FROM audit
+               WHERE connection_id = :connectionId AND id > (SELECT min(id) FROM failed) AND outcome NOT IN ('failed', 'rolledBack')
+                 AND target IN (SELECT target FROM failed) GROUP BY target, what, outcome)
+             ORDER BY id`,
           )
-          .all(connectionId, since, ignoredUser)
+          .all({ connectionId, since, ignoredUser })
           .map((each) => ({
             ...row.parse(each),
             failure: failureNote.parse(JSON.parse(String(each['note']))),

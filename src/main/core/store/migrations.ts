@@ -379,6 +379,8 @@ const steps: readonly string[] = [
     FROM json_each(document, '$.actions')
   )) WHERE instr(document, '"withRegistryAuth":false') AND json_valid(document);
   `,
+  // The list of problems reads the last day's failures every few seconds.
+  `CREATE INDEX IF NOT EXISTS audit_failures ON audit (connection_id, at) WHERE outcome IN ('failed', 'rolledBack');`,
 ]
 
 /** The version this release writes. */

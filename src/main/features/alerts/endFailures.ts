@@ -1,5 +1,5 @@
-// Ends the failure of a deploy or service update once its target is healthy again or has been removed. The end
-// is stored, so that the failure does not return when the target breaks for another reason.
+// Ends the failure of a deploy, service update or node change once its target is healthy again or has been removed.
+// The end is stored, so that the failure does not return when the target breaks for another reason.
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
@@ -16,6 +16,11 @@ const END_FAILURES_INTERVAL_MS = 5000
 const HEALTHY_POLLS = 30_000 / END_FAILURES_INTERVAL_MS
 /** Comparing a stack with its revision needs several requests. */
 const RECHECK_POLLS = 4 * HEALTHY_POLLS
+
+/** These have reached their goal once the nodes are healthy. */
+const NODE_REPAIRS = /^node\.openPort|^swarm\.(?:forceNew|renewAddress|startEngine|unlock)/
+/** With healthy nodes, these have left nothing wrong. A script's failure stays, because nobody may have seen it. */
+const NODE_CHANGES = /^node\.(?:availability|drain|remove|role)|^swarm\.(?:addMachines|join)/
 
 interface EndFailuresDeps {
   readonly audit: AuditLog
@@ -74,6 +79,13 @@ export function createFailureEnder({ audit, runsDeploy }: EndFailuresDeps) {
     streaks.set(connectionId, current)
     if (!isLive(state)) return
     for (const entry of listOpenFailures(audit, connectionId)) {
+      const isRepair = NODE_REPAIRS.test(entry.what)
+      if (isRepair || (NODE_CHANGES.test(entry.what) && entry.via !== 'rest')) {
+        const polls = areNodesHealthy(entry, state) ? (before?.get(entry.id)?.polls ?? 0) + 1 : 0
+        current.set(entry.id, { fingerprint: '', since: '', polls })
+        if (polls > HEALTHY_POLLS) audit.noteFailure(entry.id, { end: isRepair ? 'recovered' : 'removed' })
+        continue
+      }
       const services = findServices(entry, state)
       const [first] = services
       if (first === undefined) {
@@ -104,9 +116,23 @@ function findServices({ what, target, failure }: FailureEntry, { services }: Clu
   if (what === 'volume.migrate')
     return [...services.values()].filter(({ name }) => failure.services?.includes(name))
   // A failed removal can leave volumes or networks behind.
-  if (!/^(?:stack|service|app)\./.test(what) || what.endsWith('.remove')) return []
+  if (!/^(?:stack|service|app)\.|^volume\.(?:un)?mount/.test(what) || what.endsWith('.remove')) return []
   const field = what.startsWith('stack.') ? 'stack' : 'name'
   return [...services.values()].filter((service) => service[field] === target)
+}
+
+/** Checks all nodes if the target is the swarm, or a node that has been removed. */
+function areNodesHealthy({ target }: FailureEntry, { nodes, brokenRoutes = [] }: ClusterState): boolean {
+  const named = [...nodes.values()].filter(({ hostname }) => hostname === target)
+  return (
+    named.every(({ availability }) => availability === 'active') &&
+    (named.length > 0 ? named : [...nodes.values()]).every(
+      ({ id, state, manager }) =>
+        state === 'ready' &&
+        manager?.reachability !== 'unreachable' &&
+        !brokenRoutes.some(({ from, to }) => from === id || to === id),
+    )
+  )
 }
 
 function areHealthy(services: readonly Service[]): boolean {

@@ -4,7 +4,8 @@ import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { mockClock } from '../../../testing/fastClock.ts'
 import { serviceOf } from '../../../testing/services/swarmFixtures.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
+import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import { stub } from '../../../testing/stub.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { auditLog, type AuditLog } from '../../core/store/auditLog.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
@@ -19,8 +20,13 @@ beforeEach(() => {
   return () => database.close()
 })
 
-function record(what: string, outcome: AuditEntry['outcome'] = 'failed', version?: string): void {
-  const caller = { connectionId: 'a', connectionName: 'prod', who: 'ana', via: 'browser' } as const
+function record(
+  what: string,
+  outcome: AuditEntry['outcome'] = 'failed',
+  version?: string,
+  via: AuditEntry['via'] = 'browser',
+): void {
+  const caller = { connectionId: 'a', connectionName: 'prod', who: 'ana', via } as const
   const detail = 'shop_web: The service’s tasks keep failing: exited with code 3'
   const id = audit.add({ ...caller, what, target: 'shop', text: '', command: null, outcome, detail })
   audit.noteFailure(id, { title: 'Changing shop', version })
@@ -40,7 +46,7 @@ async function watch(...states: ClusterState[]) {
   return results()
 }
 
-it.each(['stack.build', 'terminal.open', 'port.forward'])(
+it.each(['stack.build', 'terminal.open', 'port.forward', 'volume.test'])(
   'does not take a failed %s for a problem of its stack',
   (what) => {
     record(what)
@@ -71,6 +77,8 @@ it.each([
   ['backup.create', 'service.restart', 'converged', ['failing']],
   ['service.image', 'service.rollback', 'converged', ['ok']],
   ['node.drain', 'node.availability', 'converged', []],
+  ['service.move', 'service.exec', 'converged', ['failing']],
+  ['stack.deploy', 'rule.remove', 'done', ['failing']],
 ] as const)('a failed %s, followed by a %s that %s, is %j', (failed, later, outcome, expected) => {
   record(failed)
   record(later, outcome)
@@ -85,6 +93,7 @@ it.each([
   ['app.deploy', 'failed', 'v3', 'failing'],
   ['service.scale', 'failed', undefined, 'ok'],
   ['service.image', 'rolledBack', undefined, 'failing'],
+  ['volume.mount', 'failed', undefined, 'ok'],
   ['service.move', 'failed', undefined, 'failing'],
 ] as const)(
   '%s (%s, version %s) is %s for good once v2 is healthy',
@@ -154,4 +163,46 @@ it('ends a failed conversion once its project has returned to Compose', () => {
   record('stack.deploy')
   record('compose.restore', 'converged')
   expect(check()).toEqual([])
+})
+
+it('ignores a harmless failure, which does not hide an earlier one', () => {
+  record('volume.remove')
+  audit.noteFailure(1, { isHarmless: true })
+  expect(check()).toEqual([])
+  record('volume.migrate')
+  record('volume.remove')
+  audit.noteFailure(3, { isHarmless: true, title: 'Removing shop' })
+  expect(check()).toMatchObject([{ text: 'Changing shop failed' }])
+})
+
+it('keeps a failure and its end, however many entries follow', () => {
+  const addEntries = () => Array.from({ length: 310 }, () => record('service.exec', 'converged'))
+  record('stack.deploy')
+  addEntries()
+  expect(results()).toEqual(['failing'])
+  record('stack.deploy', 'converged')
+  addEntries()
+  expect(results()).toEqual(['ok'])
+})
+
+const withNode = (changes: Parameters<typeof sampleNode>[0] = {}): ClusterState =>
+  sampleState({ nodes: [sampleNode({ id: 'n1', hostname: 'shop', ...changes })] })
+
+it.each<[string, ClusterState[], string]>([
+  ['healthy', [withNode()], 'ok'],
+  ['removed', [withNode({ hostname: 'other' })], 'ok'],
+  ['down at times', [withNode(), withNode(), withNode({ state: 'down' })], 'failing'],
+  ['drained', [withNode({ availability: 'drain' })], 'failing'],
+  ['still blocked', [{ ...withNode(), brokenRoutes: [stub({ from: 'n2', to: 'n1' })] }], 'failing'],
+])('the failure of a node that is %s', async (_, states, expected) => {
+  record('node.openPort')
+  expect(await watch(...states)).toEqual([expected])
+})
+
+it.each([
+  ['browser', []],
+  ['rest', ['failing']],
+] as const)('with healthy nodes, a drain that failed via %s is %j', async (via, expected) => {
+  record('node.drain', 'failed', undefined, via)
+  expect(await watch(withNode())).toEqual(expected)
 })

@@ -1,11 +1,13 @@
 // Finds operations whose most recent attempt failed. They are reported as alerts, so that users notice when
 // unattended work, such as an automatic deploy, fails.
+import { action } from '../../../shared/actions/index.ts'
 import { appsOf, newCommitOf } from '../../../shared/apps/appStateLabels.ts'
 import type { AppCommits } from '../../../shared/model/apps/app.ts'
 import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AuditLog, FailureEntry } from '../../core/store/auditLog.ts'
+import { HARMLESS_ACTIONS, toKindSet } from './harmlessFailures.ts'
 import { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
 
 /** If a failed operation is never retried, its alert expires after this time. */
@@ -26,17 +28,23 @@ export const DEPLOY_ACTIONS = new Set([
 ])
 
 /** These actions have reached their goal once their target is healthy. */
-export const UPDATE_ACTIONS = new Set([
+export const UPDATE_ACTIONS = toKindSet(
+  'app.settings',
   'service.create',
   'service.edit',
   'service.image',
   'service.restart',
   'service.rollback',
   'service.scale',
-])
+  'stack.start',
+  'volume.mount',
+  'volume.unmount',
+)
 
-/** These change no service, and their user sees the error. */
-const IGNORED_ACTIONS = new Set(['stack.build', 'terminal.open', 'port.forward'])
+/** The audit log also has sessions, transfers and settings. A build changes no service, and its user sees the error. */
+const TRACKED_ACTIONS = toKindSet(
+  ...action.options.map(({ shape }) => shape.kind.value).filter((kind) => kind !== 'stack.build'),
+)
 
 interface FailureSources {
   readonly audit: AuditLog
@@ -81,7 +89,7 @@ const keyOf = ({ what, target }: AuditEntry): string =>
 function listFailures(audit: AuditLog, connectionId: string): FailureEntry[] {
   const entries = audit
     .listFromFailures(connectionId, getExpiryTime(), RULE_USER)
-    .filter(({ what }) => !IGNORED_ACTIONS.has(what))
+    .filter(({ what, failure }) => TRACKED_ACTIONS.has(what) && failure.isHarmless !== true)
   const latest = new Map(entries.filter(hasFailed).map((each) => [keyOf(each), each]))
   return [...latest.values()].flatMap((entry) => {
     if (entry.who === RULE_USER ? entry.what !== 'stack.deployNewest' : entry.at <= getExpiryTime()) return []
@@ -95,8 +103,7 @@ function listFailures(audit: AuditLog, connectionId: string): FailureEntry[] {
           DEPLOY_ACTIONS.has(each.what),
       ) ?? entry
     const successes = entries.filter(
-      ({ id, target, outcome }) =>
-        id > entry.id && target === entry.target && (outcome === 'converged' || outcome === 'done'),
+      ({ id, target, outcome }) => id > entry.id && target === entry.target && outcome === 'converged',
     )
     return {
       ...entry,
@@ -112,9 +119,12 @@ const removesTarget = ({ what }: AuditEntry): boolean =>
 function findEnd({ what }: AuditEntry, successes: readonly AuditEntry[]): FailureEntry['failure']['end'] {
   const retries = [DEPLOY_ACTIONS, UPDATE_ACTIONS].find((kinds) => kinds.has(what)) ?? new Set([what])
   if (successes.some((each) => retries.has(each.what))) return 'recovered'
-  // Other failures are outdated by any later success. A restart, however, replaces neither a deploy nor a backup.
+  // Other failures are outdated by a later change. A restart, however, replaces neither a deploy nor a backup.
   const needsRetry = DEPLOY_ACTIONS.has(what) || what.startsWith('backup.')
-  return successes.some((each) => !needsRetry || removesTarget(each)) ? 'removed' : undefined
+  const isChange = (each: AuditEntry) => !HARMLESS_ACTIONS.has(each.what) && each.what !== 'backup.create'
+  return successes.some((each) => removesTarget(each) || (!needsRetry && isChange(each)))
+    ? 'removed'
+    : undefined
 }
 
 function describeFailure(entry: FailureEntry, operations: readonly Operation[]): Failure {

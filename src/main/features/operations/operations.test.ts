@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
@@ -25,7 +26,13 @@ const guardSites: ActionTools['guardSites'] = async ({ services }) =>
   }
 
 /** Runs an action that has the given steps, with a site check that always fails. */
-async function run(input: object, steps: readonly Step[] = [], log: Log = () => {}, noteFailure = () => {}) {
+async function run(
+  input: object,
+  steps: readonly Step[] = [],
+  log: Log = () => {},
+  noteFailure = () => {},
+  via: Caller['via'] = 'rest',
+) {
   const clusters = {
     connection: () => ({ name: 'prod' }),
     snapshot: () => state,
@@ -55,7 +62,7 @@ async function run(input: object, steps: readonly Step[] = [], log: Log = () => 
       }),
     },
   })
-  const { id } = await operations.run('c', action.parse(input), { via: 'rest', user: 'ana' })
+  const { id } = await operations.run('c', action.parse(input), { via, user: 'ana' })
   await expect.poll(() => operations.get(id).state, { interval: 1 }).not.toBe('running')
   return operations.get(id)
 }
@@ -91,12 +98,12 @@ it('takes the stack of a service from its label, not from its name', async () =>
 })
 
 it.each([
-  [{ kind: 'stack.deploy', plan: 'p1' }, true, 0],
-  [{ kind: 'stack.deploy', plan: 'p1' }, false, 1],
-  [{ kind: 'stack.deployNewest' }, true, 1],
-])('for %j with a failed step that builds (%s), reports %i failure', async (input, isBuild, count) => {
-  const step: Step = { title: 'Step', facts: { isBuild }, run: () => expect.fail('The step failed.') }
+  [{ kind: 'stack.deploy', plan: 'p1' }, 'desktop', true],
+  [{ kind: 'stack.deploy', plan: 'p1' }, 'rest', false],
+  [{ kind: 'stack.deployNewest' }, 'desktop', false],
+] as const)('the failed build of %j via %s is harmless: %s', async (input, via, isHarmless) => {
+  const step: Step = { title: 'Step', facts: { isBuild: true }, run: () => expect.fail('The step failed.') }
   const noteFailure = vi.fn()
-  await run({ ...input, stack: 'shop' }, [step], undefined, noteFailure)
-  expect(noteFailure).toHaveBeenCalledTimes(count)
+  await run({ ...input, stack: 'shop' }, [step], undefined, noteFailure, via)
+  expect(noteFailure).toHaveBeenCalledExactlyOnceWith(1, expect.objectContaining({ isHarmless }))
 })

@@ -17,6 +17,7 @@ import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWo
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { isHarmlessFailure } from '../alerts/index.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
 import { createActionState } from './actionState.ts'
 import { createOperation } from './createOperation.ts'
@@ -184,15 +185,15 @@ export class Operations {
       if (state === 'running') return
       const failed = steps.flatMap((step) => (step.state === 'failed' ? (step.facts?.services ?? []) : []))
       const services = updated.failedServices ?? failed
-      // A failed build changes no service, and the user who deployed the plan sees its error.
-      const isBuildError =
-        action.kind === 'stack.deploy' && steps.some((step) => step.state === 'failed' && step.facts?.isBuild)
       if (
         (state === 'failed' || state === 'rolledBack') &&
-        !isBuildError &&
         (caller.ruleId === undefined || accepted.version)
-      )
-        this.#deps.audit.noteFailure(auditId, { title, services, version: accepted.version?.() })
+      ) {
+        // The window and the command line show the error to their user. A script may not even wait for it.
+        const isAttended = caller.via !== 'rest' || this.#deps.isOneShot === true
+        const isHarmless = isAttended && isHarmlessFailure(updated, accepted)
+        this.#deps.audit.noteFailure(auditId, { title, services, version: accepted.version?.(), isHarmless })
+      }
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))
       this.clear(this.#list.findObsolete(updated))

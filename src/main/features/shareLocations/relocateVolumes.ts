@@ -63,6 +63,7 @@ export async function relocateVolumes(
     },
     warnings: [],
     undo: null,
+    isUnchanged: () => relocation.isUnchanged,
     onEnd: () => {
       for (const key of keys) busyVolumes.delete(key)
     },
@@ -121,6 +122,10 @@ class Relocation {
   done(): string {
     const results = this.#plan.volumes.map(({ name, location }) => `${name} now uses ${location}`)
     return [formatList(results), ...this.#notes].join('. ')
+  }
+
+  get isUnchanged(): boolean {
+    return this.#phase === 'testing'
   }
 
   describeState(): string {

@@ -219,7 +219,7 @@ export async function deployApp(
           runSteps(
             [
               ...(proxySetup === null ? [] : [proxySetup]),
-              ...buildSteps,
+              ...buildSteps.map((step) => ({ ...step, facts: { ...step.facts, isBuild: true } })),
               ...(command === '' ? [] : [preDeployStep]),
               isCanary ? canaryStep : run,
               ...(existing === undefined ? [] : [pruneStep]),

@@ -63,6 +63,10 @@ export async function restoreBackup(
     undo: null,
     action,
     verify: async () => tools.recordRestore(plan),
+    isUnchanged: () =>
+      restore.state.phase === 'unchanged' &&
+      !restore.state.mayBeMixed &&
+      restore.state.leftovers().length === 0,
     leftovers: () => restore.state.leftovers(),
   }
 }

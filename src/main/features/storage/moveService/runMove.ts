@@ -122,6 +122,7 @@ export async function runMove(
     warnings: [],
     undo: null,
     action: { ...action, service: Spec.Name, node: target.reference },
+    isUnchanged: () => move.result === 'source' && move.warnings.size + describeSetAside(move).length === 0,
     onStart: (operationId) => void (move.operationId = operationId),
   }
 }
