@@ -19,7 +19,7 @@ import { lateBinding } from './core/lateBinding.ts'
 import type { ClusterObservers } from './core/state/clusters.ts'
 import { createLease, type Lease } from './core/store/crossProcessLease.ts'
 import { isolateDemo } from './demoIsolation.ts'
-import { createActivityFeature } from './features/activity/index.ts'
+import { auditSettings, createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature, createEndFailuresFeature } from './features/alerts/index.ts'
 import { createAlwaysOnFeature, type TransferSource } from './features/alwaysOnHost/index.ts'
 import { createAppsFeature, recordInterruptedBuilds, type ReceiveWebhook } from './features/apps/index.ts'
@@ -335,7 +335,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   ])
   const demoRules = openDemoRules(
     core,
-    isolateDemo(core, features.handlers),
+    isolateDemo(core, auditSettings(core, features.handlers)),
     automation.removeSampleRule,
     (...args) => seedDemoRevisions(stacks.stacks, ...args),
   )

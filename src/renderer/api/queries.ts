@@ -159,11 +159,31 @@ export const nodeDiskQuery = (client: Client, connectionId: string, id: string) 
   })
 
 /** The latest audit log entries for one connection, or for all if `connectionId` is null. */
-export const auditQuery = (client: Client, connectionId: string | null, limit = 200) =>
+export const auditQuery = (client: Client, connectionId: string | null, limit = 200, withShared = false) =>
   queryOptions({
-    queryKey: [...keys.audit(connectionId), limit],
+    queryKey: [...keys.audit(connectionId), limit, withShared],
     queryFn: ({ signal }) =>
-      client.actions.audit(connectionId === null ? { limit } : { connectionId, limit }, { signal }),
+      client.actions.audit(connectionId === null ? { limit } : { connectionId, limit, withShared }, {
+        signal,
+      }),
+  })
+
+/** Reads the whole history, so it is not repeated after each change. The latest entries have their own queries. */
+export const activitySearchQuery = (
+  client: Client,
+  input: { connectionId: string; search: string; limit: number },
+) =>
+  queryOptions({
+    queryKey: [...keys.connection(input.connectionId), 'activitySearch', input],
+    gcTime: 0,
+    queryFn: async ({ signal }) => {
+      const [entries, events] = await Promise.all([
+        client.actions.audit({ ...input, withShared: true }, { signal }),
+        // The list already reports if the events cannot be read.
+        client.cluster.events(input, { signal }).catch(() => []),
+      ])
+      return { entries, events }
+    },
   })
 
 /** Swarm settings, CA and masked join tokens. Full tokens are fetched separately and never cached. */

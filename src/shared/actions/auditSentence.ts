@@ -6,10 +6,10 @@ import { capitalize } from '../text/strings.ts'
 type Entry = Pick<AuditEntry, 'what' | 'target' | 'text' | 'outcome' | 'detail'>
 type VerbForms = readonly [base: string, past: string, gerund: string]
 
-const REGULAR_VERBS = `accept add attach authorize back change close copy create delete demote deploy detach dismiss
-  download drain edit finish force forward install join migrate mount move open promote pull rebalance
-  remount remove rename renew replace restart restore restrict revoke roll rotate scale start switch test
-  trust turn uninstall unlock update upgrade upload use view`
+const REGULAR_VERBS = `accept add attach authorize back change close copy create delete demote deploy detach disconnect
+  dismiss download drain edit finish force forward install join migrate mount move mute open promote pull rebalance
+  reconnect remount remove rename renew replace restart restore restrict revoke roll rotate save scale start switch test
+  trust turn uninstall unlock unmute update upgrade upload use view`
 
 const VERBS: readonly VerbForms[] = [
   ...REGULAR_VERBS.split(/\s+/).map((verb): VerbForms => {
@@ -40,6 +40,7 @@ const TARGET = '\0'
  * matched text with `phrase`, in which `@` stands for the target's name.
  */
 const PHRASES: ReadonlyArray<readonly [what: RegExp, text: RegExp, phrase: string]> = [
+  [/^setting\./, /$/, ' @'],
   [/^swarm\./, /^(unlock|change)(?: the)?/, '$1 the swarm'],
   [/^swarm\.startEngine|^image\.prune|^alwaysOn\.(authorize|forget|\w*install|update)/, /$/, ' on @'],
   [/^alwaysOn\.move/, /$/, ' to the @'],

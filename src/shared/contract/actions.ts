@@ -4,7 +4,7 @@ import { canSeeCluster, type Access } from '../access/access.ts'
 import { action, getRequiredAccess, getAffectedResources } from '../actions/index.ts'
 import { actionPreview, operation, withoutCommandOutput, type Operation } from '../state/operation.ts'
 import { auditEntry, auditEntryResources } from '../model/audit.ts'
-import { onConnection } from './cluster.ts'
+import { activitySearch, onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
 import { toStackResources } from '../access/stackScope.ts'
@@ -79,6 +79,9 @@ export const actionsContract = {
       connectionId: z.string().optional(),
       limit: z.number().int().min(1).max(2000).default(200),
       before: z.number().int().optional(),
+      search: activitySearch,
+      /** Adds the entries about settings that all clusters share, such as alert rules and tokens. */
+      withShared: z.boolean().optional(),
     }),
     z.array(auditEntry),
     {

@@ -11,6 +11,9 @@ export const onConnection = z.object({ connectionId: z.string().min(1) })
 /** Filters events by the name of a service, node or other object. */
 const nameFilter = z.string().min(1).optional()
 
+/** Selects the entries of the whole history that contain each of these words. */
+export const activitySearch = z.string().max(500).optional()
+
 export const clusterContract = {
   info: query(onConnection, clusterInfo, { stacks: stackIndependent }),
   health: query(onConnection, clusterHealth, { stacks: scopedByHandler }),
@@ -24,6 +27,7 @@ export const clusterContract = {
   events: query(
     onConnection.extend({
       name: nameFilter,
+      search: activitySearch,
       since: z.iso.datetime().optional(),
       limit: z.number().int().min(1).max(1000).default(300),
     }),

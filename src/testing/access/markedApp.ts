@@ -265,6 +265,7 @@ configs: { page: { file: page.txt } }
   return {
     admin,
     run,
+    database: app.transferSource().store.database,
     markers,
     socketPath: first(sockets),
     origin,

@@ -7,7 +7,7 @@ import { first, IMAGE, toSource, type MarkedApp, type Target } from './markedApp
 
 /** `adminOnly` is for methods that need an admin of all clusters. Use a function to create an object first. */
 export type Inputs<T> = readonly T[] | (() => Promise<readonly T[]>) | 'adminOnly'
-type MethodInputs = {
+export type MethodInputs = {
   readonly [D in keyof AppContract]: {
     readonly [N in keyof AppContract[D]]: AppContract[D][N] extends Method
       ? Inputs<InputOf<AppContract[D][N]>>

@@ -13,6 +13,7 @@ import { toExitEvent } from './exitEvent.ts'
 export interface ActivityFilter {
   readonly name?: string | undefined
   readonly since?: number | undefined
+  readonly matches?: ((event: SwarmEvent) => boolean) | undefined
   /** The maximum number of events. If more match, the newest are returned. */
   readonly limit: number
 }
@@ -238,21 +239,27 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
         return [...updated.values()]
       })
     },
-    list: (swarmId, { name, since = 0, limit }) =>
+    list: (swarmId, { name, since = 0, limit, matches = () => true }) =>
       withStoreErrors('read the activity', () => {
         const values: SQLInputValue[] = [swarmId, since]
         if (name !== undefined) values.push(name)
-        const events = database
+        const rows = database
           .prepare(
             `SELECT document FROM activity WHERE swarm_id = ? AND at >= ? ${name === undefined ? '' : 'AND actor_name = ?'}
-             ORDER BY at DESC LIMIT ?`,
+             ORDER BY at DESC`,
           )
-          .all(...values, limit)
-          .map((row) => eventRow.parse(row))
-          .toReversed()
+          .iterate(...values)
+        const events: SwarmEvent[] = []
+        for (const row of rows) {
+          if (events.length >= limit) break
+          const event = eventRow.parse(row)
+          if (matches(event)) events.unshift(event)
+        }
         const oldest = events[0]
         const from = events.length < limit || oldest === undefined ? since : Date.parse(oldest.at)
-        return [...events, ...findGaps(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
+        return [...events, ...findGaps(swarmId, from).filter(matches)].sort(
+          (a, b) => Date.parse(a.at) - Date.parse(b.at),
+        )
       }),
     exitsOf: (swarmId) =>
       withStoreErrors('read the activity', () => {

@@ -2,6 +2,7 @@
 // they cause no requests to Docker.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
+import { createActivityMatcher } from '../../../shared/state/activityText.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { toStackResources, type TokenStackScope } from '../../../shared/access/stackScope.ts'
 import type { ActivityFilter } from './activityStore.ts'
@@ -49,12 +50,12 @@ export function clusterHandlers(
             byName(a.name, b.name),
           )
         : listNetworks(await clusters.engine(input.connectionId, context.signal), context.signal),
-    events: async ({ connectionId, name, since, limit }, { signal, caller: { access } }) => {
-      const filter = { name, since: since === undefined ? undefined : Date.parse(since), limit }
-      const scope = access?.stacks
-      if (!scope) return listEvents(connectionId, filter, signal)
-      const all = await listEvents(connectionId, { ...filter, limit: MAX_SCANNED_EVENTS }, signal)
-      return all.filter((event) => isInScope(scope, connectionId, event)).slice(-limit)
+    events: async ({ connectionId, name, since, limit, search }, { signal, caller: { access } }) => {
+      const { hasEvent } = createActivityMatcher(search)
+      const matches = (event: SwarmEvent): boolean =>
+        hasEvent(event) && (!access?.stacks || isInScope(access.stacks, connectionId, event))
+      const filter = { name, since: since === undefined ? undefined : Date.parse(since), limit, matches }
+      return listEvents(connectionId, filter, signal)
     },
     watchEvents: ({ connectionId, name, limit }, { signal, caller: { access } }) => {
       clusters.get(connectionId)
@@ -87,13 +88,13 @@ export function clusterHandlers(
     signal: AbortSignal,
   ): AsyncGenerator<SwarmEvent> {
     const isVisible = (event: SwarmEvent): boolean => isInScope(scope, connectionId, event)
-    const past = activity.list(connectionId, { ...filter, limit: MAX_SCANNED_EVENTS }).filter(isVisible)
+    const past = activity.list(connectionId, { ...filter, matches: isVisible })
     const live = activity.watch(connectionId, { ...filter, limit: 0 }, signal)
     // `live` does not subscribe until its first `next()`. Call it now, so that no new events are missed while
     // the past events are sent.
     let next = live.next()
     try {
-      if (filter.limit > 0) yield* past.slice(-filter.limit)
+      if (filter.limit > 0) yield* past
       for (let step = await next; step.done !== true; step = await (next = live.next()))
         if (isVisible(step.value)) yield step.value
     } finally {
@@ -101,9 +102,6 @@ export function clusterHandlers(
     }
   }
 }
-
-/** For a stack-scoped token, this many recent events are read and then filtered by stack. */
-const MAX_SCANNED_EVENTS = 5000
 
 /** Events of type `record` mark gaps in the history. Every caller may see them. */
 function isInScope(

@@ -8,6 +8,7 @@ import { createActivityStore, type ActivityStore } from './activityStore.ts'
 import { clusterHandlers } from './handlers.ts'
 
 export type { Activity } from './activity.ts'
+export { auditSettings } from './auditSettings.ts'
 
 export function createActivityFeature(
   { store, clusters, nodeConnections, deps }: Core,

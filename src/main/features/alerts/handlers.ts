@@ -5,6 +5,7 @@ import type { ChannelDraft } from '../../../shared/state/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { upsertRule, type AlertStore } from './alertStore.ts'
+import type { AuditMutes } from './auditMutes.ts'
 import { findTelegramChats } from './channels/telegram.ts'
 import { previewRule, type PreviewDeps } from './previewRule.ts'
 import type { Metrics } from '../metrics/index.ts'
@@ -13,6 +14,7 @@ export const alertsHandlers = (
   alerts: Alerts,
   alertStore: AlertStore,
   metrics: Pick<Metrics, 'charts'>,
+  auditMutes: AuditMutes,
   { confirm, fetch: fetchUrl = fetch }: Pick<AppDeps, 'confirm' | 'fetch'>,
 ): Handlers['alerts'] => {
   /**
@@ -70,6 +72,13 @@ export const alertsHandlers = (
       return { detail: 'The command succeeded.' }
     },
     findTelegramChats: ({ token }) => findTelegramChats(token, fetchUrl),
-    mute: async ({ ids, until }) => alertStore.mute(ids, until),
+    mute: async ({ ids, until }, { caller }) => {
+      alertStore.mute(ids, until)
+      auditMutes(
+        ids.flatMap((id) => alertStore.find(id) ?? []),
+        until,
+        caller,
+      )
+    },
   }
 }

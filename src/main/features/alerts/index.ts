@@ -6,6 +6,7 @@ import { createAppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore, type AlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
+import { createMuteAuditor } from './auditMutes.ts'
 import { findFailures } from './failedOperations.ts'
 import type { WorkCheck } from './workCheck.ts'
 import { alertsHandlers } from './handlers.ts'
@@ -27,6 +28,7 @@ export { splitCredentials } from './channels/webhook.ts'
 export { readEndpoint } from './channels/savedEndpoint.ts'
 export { createEndFailuresFeature } from './endFailures.ts'
 export { hasDeployRecovered, RULE_USER } from './failedOperations.ts'
+export { isHarmlessFailure } from './harmlessFailures.ts'
 export { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
 export {
   getProblemKey,
@@ -115,8 +117,10 @@ export function createAlertsFeature(
         if (id !== NO_CLUSTER) mutes.set(id, new Set(group.map((each) => getProblemKey(each, rules))), until)
     },
   }
+  const auditMutes = createMuteAuditor({ store, clusters })
   return {
-    handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps) },
+    handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, auditMutes, deps) },
+    auditMutes,
     store: alertStore,
     mutes,
     findSnapshot: (id: string) => listSnapshots(clusters.all().filter((each) => each.id === id))[0],

@@ -1,6 +1,8 @@
 // API handlers that preview and run actions and report their progress. They do not check for read-only
 // connections, because the `Operations` class does that for every caller.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { auditEntryResources, type SearchedEntry } from '../../../shared/model/audit.ts'
+import { createActivityMatcher } from '../../../shared/state/activityText.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Operations } from './operations.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
@@ -41,9 +43,18 @@ export function actionsHandlers({
     clear: async ({ operationIds }) => operations.clear(operationIds),
     get: async ({ operationId }) => operations.get(operationId),
     watch: (_, { signal }) => operations.watch(signal),
-    // If the caller's API token is limited to certain stacks, entries for other stacks are filtered out
-    // later. Read extra entries so that enough remain.
-    audit: async (filter, { caller }) =>
-      audit.list(caller.access?.stacks ? { ...filter, limit: 5000 } : filter),
+    audit: async ({ search, ...filter }, { caller: { access } }) => {
+      const { hasEntry } = createActivityMatcher(search)
+      const isInScope = (entry: SearchedEntry) =>
+        access?.stacks?.has(entry.connectionId, auditEntryResources(entry)) ?? true
+      return audit.list({
+        ...filter,
+        // Entries that the caller may not see are removed later, so they must not use up the limit.
+        ...(access?.clusters && { withShared: false }),
+        ...(search
+          ? { matches: (each) => hasEntry(each) && isInScope(each) }
+          : access?.stacks && { limit: 5000 }),
+      })
+    },
   }
 }

@@ -8,6 +8,7 @@ import { stub } from '../../../testing/stub.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { Alerts } from '../alerts/alerts.ts'
 import { createAlertStore } from '../alerts/alertStore.ts'
+import { createMuteAuditor } from '../alerts/auditMutes.ts'
 import type { Failure } from '../alerts/index.ts'
 import { createMuteStore } from '../alerts/muteStore.ts'
 import { Problems } from './problems.ts'
@@ -53,8 +54,12 @@ async function setUp() {
     clusters: () => [findSnapshot()],
     log: () => {},
   })
+  const auditMutes = createMuteAuditor({
+    store: app.transferSource().store,
+    clusters: stub({ connection: () => connection }),
+  })
   const problems = new Problems({
-    alerts: { store, mutes, findSnapshot },
+    alerts: { store, mutes, findSnapshot, auditMutes },
     clusters: stub({ snapshot: () => cluster.state, all: () => [connection] }),
     host: stub({}),
     operations: () => [],
@@ -180,4 +185,17 @@ test('a stack-scoped token sees no other failures, and cannot mute a node', asyn
     code: 'access.denied',
   })
   expect(counted()).toHaveLength(3)
+})
+
+test('a mute is recorded, and for a problem of Swarmdeck itself outside the cluster’s log', async () => {
+  const { app, id, store, problems } = await setUp()
+  const details = { ruleName: '', severity: 'degraded', because: null, remedy: null, link: null } as const
+  store.create(NO_CLUSTER, 'heartbeat self', { ...details, text: 'The heartbeat fails' }, Date.now())
+  await problems.mute(id, ['web', 'heartbeat self'], UNTIL_RESOLVED, admin)
+  await problems.mute(id, ['web'], null, admin)
+  expect(await app.handlers.actions.audit({ limit: 3 }, app.context)).toMatchObject([
+    { connectionId: id, who: 'admin', text: 'unmuted', target: '“web is running 0 of 1 replica”' },
+    { connectionId: null, text: 'muted', target: '“The heartbeat fails”' },
+    { connectionId: id, text: 'muted', detail: 'Until resolved' },
+  ])
 })

@@ -4,7 +4,7 @@ import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
-import { UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
+import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
 import type { ProblemRow } from '../../../shared/state/problem.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { Log } from '../../core/deps.ts'
@@ -18,7 +18,7 @@ import {
   type ProblemGroup,
   type ProblemSources,
 } from '../../core/state/health/groupProblems.ts'
-import { listKeysOfMute, parseProblemKey } from '../alerts/index.ts'
+import { HOST_OUTAGE_KEY, listKeysOfMute, parseProblemKey } from '../alerts/index.ts'
 import { canUseHost, isInScope, readSources, type SourceDeps } from './readSources.ts'
 
 interface ProblemsDeps extends SourceDeps {
@@ -108,6 +108,18 @@ export class Problems {
       sources.alerts.flatMap(({ id, key }) => (covered.has(key) ? id : [])),
       until,
     )
+    // The always-on host records the mutes of its own problems, which this installation's tokens cannot see.
+    const ownKeys = new Set([HOST_OUTAGE_KEY, ...alerts.store.listFiring(NO_CLUSTER).keys()])
+    const muted = problems.flatMap(({ key, text, host: reporter }) =>
+      reporter === undefined ? { connectionId: ownKeys.has(key) ? NO_CLUSTER : connectionId, text } : [],
+    )
+    const later = unlisted.filter((key) => until !== null && !problems.some((each) => each.key === key))
+    for (const { objectId } of later.map(parseProblemKey))
+      muted.push({
+        connectionId,
+        text: state?.services.get(objectId)?.name ?? state?.nodes.get(objectId)?.hostname ?? '',
+      })
+    alerts.auditMutes(muted, until, caller)
     this.#invalidate()
     if (canUseHost(caller)) await host.mute(connectionId, keys, until)
   }

@@ -17,7 +17,10 @@ import type { HostProblems } from '../alwaysOnHost/index.ts'
 import type { ProblemSources } from '../../core/state/health/groupProblems.ts'
 
 export interface SourceDeps {
-  readonly alerts: Pick<ReturnType<typeof createAlertsFeature>, 'store' | 'mutes' | 'findSnapshot'>
+  readonly alerts: Pick<
+    ReturnType<typeof createAlertsFeature>,
+    'store' | 'mutes' | 'auditMutes' | 'findSnapshot'
+  >
   readonly host: HostProblems
   readonly operations: () => readonly Operation[]
 }

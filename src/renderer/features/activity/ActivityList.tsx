@@ -1,16 +1,23 @@
 // A timeline of cluster events and Swarmdeck actions, for the whole cluster or for one service.
 import { Button } from '@mantine/core'
+import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { useSearchParams } from 'react-router'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { auditQuery } from '../../api/queries.ts'
+import { activitySearchQuery, auditQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { Timeline } from './Timeline.tsx'
-import { getLinkedTime, buildTimeline, filterByService, type TimelineFilter } from './timeline.ts'
+import {
+  getLinkedTime,
+  buildTimeline,
+  filterByService,
+  mergeEvents,
+  type TimelineFilter,
+} from './timeline.ts'
 import { useEvents } from './useEvents.ts'
 import classes from './Timeline.module.css'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
@@ -19,6 +26,7 @@ import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 
 const INITIAL_LIMIT = 300
 const MAX_LIMIT = 1000
+const SEARCH_DELAY_MS = 200
 
 export interface ActivityListProps {
   readonly connectionId: string
@@ -43,7 +51,14 @@ export function ActivityList({
   // If the URL points to a specific change, load the maximum number of entries, because the change may be old.
   const [limit, setLimit] = useState(linkedTime === null ? INITIAL_LIMIT : MAX_LIMIT)
   const { events, error } = useEvents(connectionId, limit, service?.name)
-  const audit = useQuery(auditQuery(useClient(), connectionId, limit))
+  const audit = useQuery(auditQuery(useClient(), connectionId, limit, true))
+  const wanted = (service?.stack ?? service?.name ?? filterText).trim().slice(0, 500)
+  const [search] = useDebouncedValue(wanted, SEARCH_DELAY_MS)
+  const older = useQuery({
+    ...activitySearchQuery(useClient(), { connectionId, search, limit }),
+    enabled: search !== '',
+  })
+  const found = older.data
   const host = useClusterHost(connectionId)
   const { refetch } = audit
   useEffect(() => {
@@ -51,23 +66,32 @@ export function ActivityList({
   }, [host.state, refetch])
   const entries = audit.data
   const visibleEntries = useMemo(() => {
-    const all = buildTimeline(events ?? [], entries ?? [], show, filterText)
+    const byId = new Map([...(found?.entries ?? []), ...(entries ?? [])].map((each) => [each.id, each]))
+    const all = buildTimeline(
+      mergeEvents(found?.events ?? [], events ?? [], Infinity),
+      [...byId.values()],
+      show,
+      filterText,
+    )
     return service === undefined ? all : filterByService(all, service.name, service.stack)
-  }, [events, entries, show, filterText, service])
-  const isLoading = (events === null && error === null) || audit.isPending
-  const hasFailed = audit.isError || (events === null && error !== null && show !== 'deeds')
-  const hasMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < MAX_LIMIT
+  }, [events, entries, found, show, filterText, service])
+  const isLoading =
+    (events === null && error === null) || audit.isPending || search !== wanted || older.isLoading
+  const failed = [audit, older].find(({ isError }) => isError)
+  const hasFailed = failed !== undefined || (events === null && error !== null && show !== 'deeds')
+  const loaded = filterText.trim() === '' ? [events, entries] : [found?.events, found?.entries]
+  const hasMore = loaded.some((each) => (each?.length ?? 0) >= limit)
   return (
     <>
       <HostNotice subject="actions" connectionId={connectionId} inset />
       {error !== null && events === null && show !== 'deeds' && (
         <ErrorNotice error={error} title="Could not load the cluster events." />
       )}
-      {audit.isError && (
+      {failed !== undefined && (
         <ErrorNotice
-          error={errorData(audit.error)}
+          error={errorData(failed.error)}
           title="Could not load the audit log."
-          onRetry={() => void audit.refetch()}
+          onRetry={() => void failed.refetch()}
         />
       )}
       {visibleEntries.length > 0 && (
@@ -81,9 +105,13 @@ export function ActivityList({
         ))}
       {hasMore && (
         <div className={classes.more}>
-          <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>
-            Show older activity
-          </Button>
+          {limit < MAX_LIMIT ? (
+            <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>
+              Show older activity
+            </Button>
+          ) : (
+            service === undefined && 'To find older activity, add words to the filter.'
+          )}
         </div>
       )}
     </>

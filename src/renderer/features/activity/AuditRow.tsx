@@ -7,7 +7,7 @@ import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Timeline.module.css'
 import { operationStatuses } from '../operations/operationStatus.ts'
 import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
-import { formatActor } from './formatActor.ts'
+import { formatActor } from '../../../shared/state/activityText.ts'
 
 export interface AuditRowProps {
   readonly entry: AuditEntry

@@ -8,8 +8,7 @@ import { formatClock, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
-import { toEventPredicate } from './eventPredicate.ts'
-import { formatActor } from './formatActor.ts'
+import { formatActor, toEventPredicate } from '../../../shared/state/activityText.ts'
 
 const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
   secret: 'Secret ',

@@ -1,9 +1,7 @@
 // Merges cluster events and audit entries into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
-import { toEventPredicate } from './eventPredicate.ts'
-import { formatActor } from './formatActor.ts'
+import { createActivityMatcher } from '../../../shared/state/activityText.ts'
 
 export type TimelineEntry =
   | { readonly kind: 'event'; readonly at: string; readonly event: SwarmEvent }
@@ -35,18 +33,16 @@ export function buildTimeline(
   show: TimelineFilter,
   filterText: string,
 ): readonly TimelineEntry[] {
-  const words = filterText.toLowerCase().split(/\s+/).filter(Boolean)
+  const { hasEvent, hasEntry } = createActivityMatcher(filterText)
   const all: TimelineEntry[] = [
     ...(show === 'deeds'
       ? []
-      : events.map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
+      : events.filter(hasEvent).map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
     ...(show === 'events'
       ? []
-      : entries.map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
+      : entries.filter(hasEntry).map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
   ]
-  return all
-    .filter((item) => words.every((word) => textOf(item).includes(word)))
-    .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
+  return all.sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
 /**
@@ -86,29 +82,6 @@ export function groupByDay<Row extends { readonly at: string }>(
     else days.push({ name, rows: [row] })
   }
   return days
-}
-
-function textOf(item: TimelineEntry): string {
-  const fields =
-    item.kind === 'event'
-      ? [
-          item.event.actorName,
-          toEventPredicate(item.event.text),
-          item.event.type,
-          item.event.attributes['author'] === undefined
-            ? ''
-            : formatActor(item.event.attributes['author'], item.event.attributes['via']),
-          ...(item.event.changes ?? []),
-        ]
-      : [
-          toAuditSentence(item.entry).parts.join(''),
-          formatActor(item.entry.who, item.entry.via, item.entry.host),
-          item.entry.target,
-          item.entry.text,
-          item.entry.command ?? '',
-          item.entry.detail,
-        ]
-  return fields.join(' ').toLowerCase()
 }
 
 const fullDay = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })

@@ -101,3 +101,9 @@ test('an action heads the event that Docker sent just before it was recorded', (
   expect(rowsFor([event(-1, 'shop_api')], [scale])).toHaveLength(2)
   expect(rowsFor([event(-1, 'shop_web')], [{ ...scale, outcome: 'refused' }])).toHaveLength(2)
 })
+
+test('a new service and its first update are described in order', () => {
+  const created = event(0, 'api', { action: 'create', text: 'created' })
+  const paused = event(9, 'api', { text: 'update paused', attributes: { 'updatestate.new': 'paused' } })
+  expect(rowsFor([created, paused])).toEqual([['api created; update paused', 2]])
+})

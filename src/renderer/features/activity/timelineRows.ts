@@ -113,11 +113,12 @@ function summarizeEvents(
   const id = `row ${first.id}`
   if (objects.length === 1) {
     const isRemoved = last.action === 'remove' || last.action === 'destroy'
-    const changeText = isRemoved ? '' : first.text.replace(/^update started(?:, )?/, '')
+    const changeText = isRemoved ? '' : first.text.replace(/^update started(?:, )?|^updated$/, '')
+    const change = first.action === 'create' ? `${changeText}; ${last.text}` : `${last.text}: ${changeText}`
     return {
       ...last,
       id,
-      text: changeText === '' ? last.text : `${last.text}: ${changeText}`,
+      text: changeText === '' ? last.text : change,
       changes: first.changes ?? [],
     }
   }

@@ -1,6 +1,6 @@
 // Lists the operations and audit entries of both sides, and sends each action to the side that must run it.
 import type { Action } from '../../../../shared/actions/index.ts'
-import type { HandlerContext } from '../../../../shared/contract/index.ts'
+import type { Client, HandlerContext } from '../../../../shared/contract/index.ts'
 import type { AuditEntry } from '../../../../shared/model/audit.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import { mergeOperationChanges, type OperationChange } from '../../operations/index.ts'
@@ -172,9 +172,15 @@ export function routeOperations(
         const connectionId = input.connectionId && link.remoteId(input.connectionId)
         // `before` is a position in this computer's log.
         if (link.name === null || connectionId === null || input.before !== undefined) return here
-        const entries = await queryAudit(`${connectionId} ${input.limit}`, (client) =>
-          client.actions.audit({ ...input, connectionId }),
-        )
+        // The host does not know that its rows end with its name.
+        const search = input.search
+          ?.split(/\s+/)
+          .filter((word) => !`on ${link.name}`.includes(word))
+          .join(' ')
+        const read = (client: Client) => client.actions.audit({ ...input, connectionId, search })
+        const entries = await (search
+          ? link.use(({ client }) => read(client), context).catch(() => [])
+          : queryAudit(`${connectionId} ${input.limit} ${input.withShared}`, read))
         const localIds = new Map(link.clusters().map(({ remoteId, localId }) => [remoteId, localId]))
         const there = entries.flatMap((entry) => {
           const localId = entry.connectionId === null ? null : localIds.get(entry.connectionId)

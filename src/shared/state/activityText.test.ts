@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { toEventPredicate } from './eventPredicate.ts'
+import { toEventPredicate } from './activityText.ts'
 
 test.each([
   ['removed from the swarm', 'was removed from the swarm'],
