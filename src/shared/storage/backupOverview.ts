@@ -116,6 +116,10 @@ export const destinationState = backupDestination.extend({
   savedSecrets,
   seenAt: z.iso.datetime().nullable(),
   problem: appErrorData.nullable(),
+  /** True if the destination is encrypted, and its passphrase must be entered again. */
+  lacksPassphrase: z.boolean().optional(),
+  /** The names of the enabled rules that back up to it. Omitted for tokens that are limited to specific clusters. */
+  rules: z.array(z.string()).optional(),
   /** The number of backups, across all clusters. */
   copies: z.number().int(),
   /** Omitted if there are none. */

@@ -16,7 +16,7 @@ export interface Failure {
   readonly stack?: string
   /** Links the alert to the Backups page. */
   readonly isBackup?: boolean
-  /** A suggested fix. Used if the alert has no page to link to. */
+  /** A suggested fix. Replaces the default for a backup, or an alert without a link. */
   readonly remedy?: string
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }

@@ -107,7 +107,7 @@ export function createBackupStore({
     const passphrase = destinations.passphrase(destination)
     if (passphrase !== null) return passphrase
     throw new AppError('backup.destinationRefused', `No passphrase is stored for ${destination}.`, {
-      hint: 'Open the destination and enter its passphrase again.',
+      hint: 'Edit the backup destination, and enter its passphrase again.',
     })
   }
 

@@ -170,6 +170,7 @@ export function openCatalog(
               active.some((rule) => writesTo(rule, name)) ||
               stored.some(({ destination }) => destination === name),
           ),
+        lacksPassphrase: (destination) => destinations.lacksPassphrase(destination),
         // If the cluster is unreachable too, the network is the likely cause, and the cluster's alert reports it.
         isDown: (destination) => isLive(state) && monitor.isDown(destination, Date.parse(state.link.since)),
       }),

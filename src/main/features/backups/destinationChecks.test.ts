@@ -68,6 +68,7 @@ function setup(error: AppError | null) {
       state: null,
       stored: [yesterday],
       isDown: (each) => monitor.isDown(each, 0),
+      lacksPassphrase: () => false,
     })[0]
   return { saved, world, open, monitor, check }
 }

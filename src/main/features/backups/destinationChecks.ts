@@ -49,6 +49,7 @@ interface CheckInput {
   /** The cluster's backups, newest first. */
   readonly stored: readonly StoredBackup[]
   readonly isDown: (destination: StoredDestination) => boolean
+  readonly lacksPassphrase: (destination: StoredDestination) => boolean
 }
 
 export const backupActionsOf = ({ actions }: Pick<ActiveRule, 'actions'>) =>
@@ -71,7 +72,7 @@ const failureAt = (target: string) => ({ what: 'automation', target, isBackup: t
 
 function checkWrites(
   name: string,
-  { rules: all, destinations, stored, state, isDown }: CheckInput,
+  { rules: all, destinations, stored, state, isDown, lacksPassphrase }: CheckInput,
 ): WorkCheck {
   const rules = all.filter((rule) => writesTo(rule, name))
   // The key changes with the rules, so that removing a failed rule does not count as a recovery.
@@ -102,6 +103,15 @@ function checkWrites(
     }
   }
   const isDue = rules.some(({ backup }) => backup.state !== 'ok')
+  if (saved !== undefined && rules.length > 0 && lacksPassphrase(saved))
+    return {
+      ...failureAt(name),
+      about,
+      text: `The backup passphrase of ${name} is missing`,
+      because:
+        `No backup can be made or restored there until you enter it again. ${describeLastBackup(backups, { state, isListed })}`.trim(),
+      remedy: 'Enter the passphrase on the Backups page.',
+    }
   if (saved === undefined || outage === null) return { about, state: isDue ? 'unknown' : 'ok' }
   if (!isDown(saved)) return { about, state: 'unknown' }
   return {

@@ -187,6 +187,29 @@ test('writes nothing if the passphrase of an encrypted destination is missing', 
   expect(storage.paths()).toEqual([])
 })
 
+test('a missing passphrase is a problem while a rule needs it, and refuses a restore’s plan', async () => {
+  const backup = await upload()
+  const listFailures = () => catalog.failures('swarm1').filter(isFailure)
+  const listDestinations = (caller: Caller) => catalog.handlers.destinations(undefined, { caller, signal })
+  vi.spyOn(Destinations.prototype, 'passphrase').mockReturnValue(null)
+  expect(listFailures()).toEqual([])
+  const action = { kind: 'backup.create', sources: [], destination: 'nas', meanwhile: 'run' } as const
+  rules = [
+    {
+      id: 'r',
+      name: 'Nightly',
+      due: [],
+      failed: null,
+      backup: { state: 'ok' },
+      actions: [{ ...action, sources: [] }],
+    },
+  ]
+  expect(listFailures()).toMatchObject([{ text: 'The backup passphrase of nas is missing' }])
+  expect(await listDestinations(admin)).toMatchObject([{ lacksPassphrase: true, rules: ['Nightly'] }])
+  expect(await listDestinations(restricted)).toMatchObject([{ rules: undefined }])
+  await expect(toolsOf(admin).copies.find(backup, signal)).rejects.toThrow('No passphrase is stored')
+})
+
 test.each([{ bytes: 3 }, { sha256: '0' }])(
   'rejects data that does not match %j in its manifest',
   async (change) => {

@@ -65,7 +65,9 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
         ...(incrementalCopies > 0 && { incrementalCopies }),
       }
       const ssh = each.place.kind === 'ssh' && { savedSecrets: destinations.listSavedSecrets(each) }
-      return visibleDestination({ ...each, ...counts, ...ssh }, caller)
+      const lacksPassphrase = destinations.lacksPassphrase(each) || undefined
+      const rules = caller.access?.clusters ? undefined : [...deps.findRulesUsing(each.name)]
+      return visibleDestination({ ...each, ...counts, ...ssh, lacksPassphrase, rules }, caller)
     })
   const buildResponse = (
     connectionId: string,

@@ -99,7 +99,12 @@ export function createScopedBackups(
   return {
     recordDamage,
     isOwn,
-    find,
+    find: async (backup, signal) => {
+      const found = await find(backup, signal)
+      // Its callers go on to read the backup, so their previews must refuse too.
+      if (found.encrypted) store.passphraseOf(found.destination)
+      return found
+    },
     listOwn,
     list: (destination, signal) =>
       isRestricted ? listOwn(destination, signal) : store.list(destination, signal),

@@ -17,6 +17,7 @@ import {
   destinationFormOptions,
   findTargetHost,
   isIncremental,
+  isPassphraseUnverifiable,
   toFormValues,
   validateValues,
   type Draft,
@@ -51,6 +52,7 @@ export function DestinationForm({
   const secretStorageNote = useSecretStorageNote()
   const isNew = destination === null
   const isEncrypted = destination?.encrypted === true
+  const isMissing = destination?.lacksPassphrase === true
   const clusterHost = useHostName(connectionId)
   const host = isNew ? (forMove ? undefined : clusterHost) : destination.host
   const form = useFormState({
@@ -92,17 +94,25 @@ export function DestinationForm({
       )}
       <LocationFields connectionId={connectionId} host={host} form={form} isNew={isNew} />
       {!isForRestore && <IncrementalField form={form} incremental={incremental} />}
-      {isEncrypted || isForRestore ? (
+      {(isEncrypted || isForRestore) && !isPassphraseUnverifiable(destination) ? (
         <PasswordInput
           label="Passphrase"
-          description={isEncrypted && 'The passphrase cannot be changed, because existing backups need it.'}
-          placeholder={isEncrypted ? 'Leave empty to keep the saved passphrase' : ''}
+          description={
+            isMissing
+              ? 'It is no longer saved. Enter the passphrase of the existing backups.'
+              : isEncrypted && 'The passphrase cannot be changed, because existing backups need it.'
+          }
+          data-autofocus={isMissing || undefined}
+          placeholder={isEncrypted && !isMissing ? 'Leave empty to keep the saved passphrase' : ''}
           {...form.text('passphrase')}
           autoComplete="new-password"
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
       ) : (
-        <NewPassphraseFields form={form} isRequired={incremental || forMove?.needsPassphrase === true} />
+        <NewPassphraseFields
+          form={form}
+          isRequired={isMissing || incremental || forMove?.needsPassphrase === true}
+        />
       )}
       <DestinationFailure
         form={form}

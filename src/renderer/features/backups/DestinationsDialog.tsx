@@ -8,7 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { formatBytes, formatPlural } from '../../ui/format.ts'
+import { formatBytes, formatList, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -31,6 +31,23 @@ export const openDestinations = (connectionId: string, onChanged: () => void): v
     ({ close }) => <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} />,
     600,
   )
+
+export const openPassphrase = (
+  connectionId: string,
+  destination: DestinationState,
+  onSaved: () => void,
+): void =>
+  openDialog(`Enter the passphrase of ${destination.name}`, ({ close }) => (
+    <DestinationForm
+      connectionId={connectionId}
+      destination={destination}
+      onSaved={() => {
+        onSaved()
+        close()
+      }}
+      onCancel={close}
+    />
+  ))
 
 interface DestinationsProps {
   readonly connectionId: string
@@ -111,6 +128,7 @@ interface DestinationProps {
 function Destination({ destination, onEdit, onRemove }: DestinationProps) {
   const { name, encrypted, incremental, problem, seenAt, copies, incrementalCopies, storedBytes } =
     destination
+  const { rules = [], lacksPassphrase } = destination
   const ownName = useOwnName()
   const [isConfirming, setConfirming] = useState(false)
   if (isConfirming)
@@ -118,11 +136,18 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
       <li>
         <div className={classes.destination} role="alert">
           <strong>Remove {name}?</strong>
-          <span>
-            Backups at this destination will not be deleted, but Swarmdeck will no longer list them.
-            {encrypted &&
-              ' The saved passphrase will be deleted. You will need the passphrase to restore these backups.'}
-          </span>
+          {rules.length > 0 ? (
+            <StatusLabel status="bad">
+              It is used by {formatList(rules.map((rule) => `“${rule}”`))}. First change or remove{' '}
+              {rules.length === 1 ? 'that rule' : 'those rules'} on the Automation page.
+            </StatusLabel>
+          ) : (
+            <span>
+              Backups at this destination will not be deleted, but Swarmdeck will no longer list them.
+              {encrypted &&
+                ' The saved passphrase will be deleted. You will need the passphrase to restore these backups.'}
+            </span>
+          )}
         </div>
         <Button key="keep" size="xs" variant="default" onClick={() => setConfirming(false)} autoFocus>
           Keep
@@ -133,6 +158,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
           size="xs"
           color="red"
           aria-label={`Remove ${name}`}
+          disabled={rules.length > 0}
           onClick={onRemove}
         >
           Remove
@@ -156,6 +182,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
             </>
           )}
         </span>
+        {lacksPassphrase && <StatusLabel status="bad">The passphrase is missing.</StatusLabel>}
         {problem !== null && (
           <StatusLabel status="bad">
             {problem.message} {problem.hint}

@@ -99,6 +99,10 @@ interface ValidateOptions {
   readonly saved?: readonly DestinationState[]
 }
 
+/** Without a backup to decrypt, only a second entry can reveal a typo in a passphrase that is entered again. */
+export const isPassphraseUnverifiable = (destination: DestinationState | null): boolean =>
+  destination?.lacksPassphrase === true && destination.copies === 0
+
 export function validateValues(
   formValues: DestinationValues,
   { destination = null, isForRestore = false, saved }: ValidateOptions,
@@ -116,7 +120,9 @@ export function validateValues(
         ? { kind, url, region, bucket, folder, accessKey }
         : { kind, path, endpoint: ssh !== null && 'draft' in ssh ? ssh.draft.endpoint : null }
   const incremental = !isForRestore && isIncremental(formValues, saved)
-  const needsPassphrase = destination?.encrypted !== true && (formValues.encrypts || incremental)
+  const needsPassphrase =
+    isPassphraseUnverifiable(destination) ||
+    (destination?.encrypted !== true && (formValues.encrypts || incremental))
   const parsed = destinationDraft.safeParse({
     name,
     place: location,

@@ -11,7 +11,7 @@ import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ListPage } from '../../ui/page/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useDisabledReason, useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
@@ -19,7 +19,7 @@ import { openAcceptSize } from '../backups/AcceptBackupSizeDialog.tsx'
 import { backupColumns } from '../backups/backupColumns.tsx'
 import { hasSizeWarning, idOf, stateOrder, getDataStatus } from '../backups/backupLabels.ts'
 import { findBrowsableBackups, openBrowseBackup } from '../backups/BrowseBackupDialog.tsx'
-import { openDestinations } from '../backups/DestinationsDialog.tsx'
+import { openDestinations, openPassphrase } from '../backups/DestinationsDialog.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { openRemoveBackups } from '../backups/RemoveBackupsDialog.tsx'
 import { openRestore } from '../backups/RestoreDialog.tsx'
@@ -147,11 +147,13 @@ export function BackupsPage() {
   const isLoading = reading === null || (!reading.ended && reading.data.length === 0)
   const hasServers = useHasServers()
   const [isAdvancedOpen, setAdvancedOpen] = useState(false)
-  const showDestinations = () =>
-    openDestinations(connectionId, () => {
-      refresh()
-      definitions.refresh()
-    })
+  const refreshAll = () => {
+    refresh()
+    definitions.refresh()
+  }
+  const showDestinations = () => openDestinations(connectionId, refreshAll)
+  const locked = status?.kind === 'problem' ? status.locked : undefined
+  const adminBlock = useGlobalRoleBlock()
   useOpenLink({
     setup: () => openSetUpBackups(connectionId),
     backUpAll: () => backUpRows([]),
@@ -195,6 +197,17 @@ export function BackupsPage() {
         <>
           <HostNotice subject="backups" inset />
           <BackupStatusBar status={status}>
+            {locked !== undefined && (
+              <DisabledReason reason={adminBlock}>
+                <Button
+                  size="xs"
+                  variant="default"
+                  onClick={() => openPassphrase(connectionId, locked, refreshAll)}
+                >
+                  Enter passphrase…
+                </Button>
+              </DisabledReason>
+            )}
             {!isFirstUse && (
               <Button size="xs" variant="default" onClick={showDestinations}>
                 Destinations…

@@ -7,6 +7,7 @@ import {
   OLD_BACKUP_TEXT,
   type BackupOverview,
   type DataWithBackups,
+  type DestinationState,
 } from '../../../shared/storage/backupOverview.ts'
 import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { formatList } from '../../ui/format.ts'
@@ -18,6 +19,8 @@ interface Problem {
   readonly status: 'bad' | 'warn' | 'idle'
   readonly text: string
   readonly detail: string
+  /** The destination whose passphrase is missing. */
+  readonly locked?: DestinationState
 }
 
 interface BackedUp {
@@ -111,6 +114,15 @@ function findDestinationProblem(
   all: BackupOverview['destinations'],
   used: readonly string[],
 ): Problem | undefined {
+  const locked = all.find(({ name, lacksPassphrase }) => lacksPassphrase && used.includes(name))
+  if (locked !== undefined)
+    return {
+      kind: 'problem',
+      status: 'bad',
+      text: `The passphrase of ${locked.name} is missing`,
+      detail: 'No backup can be made or restored there until you enter it again.',
+      locked,
+    }
   const [found] = all.flatMap(({ name, problem }) =>
     problem !== null && (used.includes(name) || isAvailable(problem)) ? { name, problem } : [],
   )

@@ -156,3 +156,13 @@ test('creates a new folder in the home folder, but not below a possible mount po
     name: 'nas',
   })
 })
+
+test('a lost passphrase must be entered again before the destination is saved', async () => {
+  const saved = await add()
+  expect(destinations.lacksPassphrase(saved)).toBe(false)
+  const passphrase = vi.spyOn(destinations, 'passphrase').mockReturnValue(null)
+  await expect(save({})).rejects.toMatchObject({ code: 'input.invalid', field: 'passphrase' })
+  await save({ passphrase: 'correct horse' })
+  passphrase.mockRestore()
+  await save({})
+})

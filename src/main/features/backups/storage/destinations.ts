@@ -114,6 +114,10 @@ export class Destinations {
     return this.#deps.fixedPassphrase ?? this.#deps.secrets.get(owners.destinationPassphrase(name))
   }
 
+  lacksPassphrase({ name, encrypted }: BackupDestination): boolean {
+    return encrypted && this.passphrase(name) === null
+  }
+
   /**
    * Tests the destination with a small file, then saves the destination. If `draft` omits a secret, the
    * stored value is kept.
@@ -131,6 +135,10 @@ export class Destinations {
     const { place, credentials } = this.#extractSecrets(draft, previous)
     const passphrase = draft.passphrase ?? null
     const stored = previous === null ? null : this.passphrase(draft.name)
+    if (passphrase === null && previous !== null && this.lacksPassphrase(previous))
+      throw new AppError('input.invalid', 'Enter the passphrase. It is no longer saved.', {
+        field: 'passphrase',
+      })
     if (passphrase !== null && stored !== null && passphrase !== stored)
       throw new AppError(
         'input.invalid',
