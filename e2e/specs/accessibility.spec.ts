@@ -59,6 +59,7 @@ for (const { colorScheme, ...size } of windows) {
     await scan('topology')
 
     for (const route of [
+      'metrics',
       'nodes',
       'nodes/network-test',
       'services',

@@ -18,6 +18,10 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/topology/TopologyPage.tsx')).TopologyPage }),
   },
   {
+    path: 'metrics',
+    lazy: async () => ({ Component: (await import('./features/metrics/MetricsPage.tsx')).MetricsPage }),
+  },
+  {
     path: 'nodes',
     lazy: async () => ({ Component: (await import('./features/nodes/NodesPage.tsx')).NodesPage }),
   },

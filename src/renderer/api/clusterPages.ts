@@ -65,6 +65,13 @@ export const clusterPages: readonly ClusterPage[] = [
     parent: 'overview',
     keywords: 'map graph diagram visualizer',
   },
+  {
+    path: 'metrics',
+    title: 'Service metrics',
+    manual: 'monitoring#metrics',
+    parent: 'services',
+    keywords: 'cpu memory usage busiest top history',
+  },
   { path: 'stacks', title: 'Stacks', manual: 'stacks', icon: IconStack2, keywords: 'projects', ...scoped },
   {
     path: 'stacks/+new',

@@ -10,6 +10,7 @@ export const address = {
   overview: (connectionId: string) => clusterPath(connectionId, 'overview'),
   deploy: (connectionId: string) => clusterPath(connectionId, 'deploy'),
   topology: (connectionId: string) => clusterPath(connectionId, 'topology'),
+  metrics: (connectionId: string) => clusterPath(connectionId, 'metrics'),
   nodes: (connectionId: string) => clusterPath(connectionId, 'nodes'),
   /** Opens the Add a node dialog. */
   addNode: (connectionId: string) => `${clusterPath(connectionId, 'nodes')}?add=choose`,

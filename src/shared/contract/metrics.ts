@@ -31,6 +31,9 @@ export const metricsContract = {
   /** A single reading, for scripts. Waits a few seconds at most, and omits nodes that have not responded. */
   now: query(metricsInput, clusterMetrics, { stacks: { show: filterMetrics } }),
   history: query(onConnection.extend({ subject: metricsSubject, range: metricsRange }), metricsHistory, {
-    stacks: { about: ({ subject: { kind, id } }) => (kind === 'node' ? null : toStackResources(kind, id)) },
+    stacks: {
+      about: ({ subject: { kind, id } }) =>
+        kind === 'node' || kind === 'cluster' ? null : toStackResources(kind, id),
+    },
   }),
 }

@@ -26,6 +26,15 @@ export const nodeMetrics = z.object({
   inodePercent: z.number().optional(),
   /** The directory whose disk was measured. */
   diskPath: z.string().optional(),
+  /** The fullest local disk that services write to through host paths. `diskPath` is its mount point. */
+  dataDisk: z
+    .object({
+      diskUsed: bytes.nullable(),
+      diskTotal: bytes.nullable(),
+      inodePercent: z.number().optional(),
+      diskPath: z.string().optional(),
+    })
+    .optional(),
   networkIn: perSecond.nullable(),
   networkOut: perSecond.nullable(),
   /**
@@ -85,8 +94,8 @@ export type TaskScope = z.infer<typeof taskScope>
 export const metricsRange = z.enum(['15m', '1h', '24h', '7d', '30d'])
 export type MetricsRange = z.infer<typeof metricsRange>
 export const metricsSubject = z.object({
-  kind: z.enum(['node', 'service', 'stack']),
-  /** A node ID, service ID or stack name. */
+  kind: z.enum(['node', 'service', 'stack', 'cluster']),
+  /** A node ID, service ID or stack name. It is ignored for `cluster`, which has all services. */
   id: z.string().min(1),
 })
 export type MetricsSubject = z.infer<typeof metricsSubject>

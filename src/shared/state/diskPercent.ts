@@ -15,3 +15,11 @@ export function getDiskPercent(disk: Disk): number | null {
   const bytePercent = getBytePercent(disk)
   return bytePercent === null ? null : Math.max(bytePercent, disk.inodePercent ?? 0)
 }
+
+/** Both readings may be of the same disk, a moment apart. Docker's disk then wins, because Swarmdeck can free it. */
+export function selectFullerDisk(
+  node: Pick<NodeMetrics, keyof Disk | 'diskPath' | 'dataDisk'>,
+): NonNullable<NodeMetrics['dataDisk']> {
+  const { dataDisk = node } = node
+  return (getDiskPercent(dataDisk) ?? 0) > (getDiskPercent(node) ?? 100) + 0.5 ? dataDisk : node
+}

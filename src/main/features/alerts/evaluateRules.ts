@@ -1,5 +1,5 @@
 // Evaluates the alert rules against a snapshot of a cluster.
-import { isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
+import { isLimitedByInodes, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
 import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { assertNever } from '../../../shared/errors.ts'
@@ -14,6 +14,7 @@ import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { MAX_DOWNTIME_MS } from '../../core/state/health/downtime.ts'
 import { getFindingKey, toAlertTopic } from '../../core/state/health/finding.ts'
+import { describeDataDiskFix } from '../../core/state/health/fullDisk.ts'
 import { groupProblems } from '../../core/state/health/groupProblems.ts'
 import { clusterHealth, describeLostQuorum } from '../../core/state/health/health.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
@@ -230,7 +231,7 @@ function getSuggestedFix({ stack, isBackup, rule, remedy }: Failure): Pick<Alert
     }
   if (isBackup === true)
     return {
-      remedy: 'Open the Backups page to check the destinations and see which backups are missing.',
+      remedy: remedy ?? 'Open the Backups page to check the destinations and see which backups are missing.',
       link: { kind: 'backups', id: 'backups', name: 'Backups' },
     }
   if (rule !== undefined)
@@ -265,10 +266,9 @@ function observeUsage(
   { state, metrics }: ClusterSnapshot,
   getUsage: UsageLookup,
 ): FailingCheck[] {
-  const describeUrgency = (id: string): string | null => {
-    const node = metric === 'disk' ? metrics?.nodes.find(({ nodeId }) => nodeId === id) : undefined
-    if (node && isLimitedByInodes(node)) return 'it has too many files, and is running out of inodes'
-    if (node?.diskTotal) return `${formatPreciseBytes(node.diskTotal - (node.diskUsed ?? 0))} is free`
+  const describeUrgency = (disk?: ReturnType<typeof selectFullerDisk>): string | null => {
+    if (disk && isLimitedByInodes(disk)) return 'it has too many files, and is running out of inodes'
+    if (disk?.diskTotal) return `${formatPreciseBytes(disk.diskTotal - (disk.diskUsed ?? 0))} is free`
     return rule.minutes === 0 ? null : `it has been above ${over}% for at least ${rule.minutes} min`
   }
   const isOver = ({ id }: { id: string }): boolean => (getUsage(id, metric) ?? -1) >= over
@@ -276,7 +276,10 @@ function observeUsage(
     .filter(isOver)
     .map((link): FailingCheck => {
       const percent = getUsage(link.id, metric) ?? 0
-      const usage = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${METRIC_LABELS[metric]}`
+      const node = metric === 'disk' ? metrics?.nodes.find(({ nodeId }) => nodeId === link.id) : undefined
+      const disk = node && selectFullerDisk(node)
+      const dataPath = disk === node?.dataDisk ? disk?.diskPath : undefined
+      const usage = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${METRIC_LABELS[metric]}${dataPath ? ` at ${dataPath}` : ''}`
       return {
         rule,
         key: `${rule.id} ${link.id}`,
@@ -284,13 +287,15 @@ function observeUsage(
           ruleName: rule.name,
           severity: percent >= 95 && of === 'node' ? 'critical' : 'degraded',
           text: `${link.name} uses ${usage}${of === 'node' ? '' : ' available to it'}`,
-          because: describeUrgency(link.id),
+          because: describeUrgency(disk),
           remedy:
             of === 'service'
               ? 'Increase the service’s limit, or find the cause of the load.'
-              : metric === 'disk'
-                ? 'Open the Details tab on the node’s page to see disk usage and free up space.'
-                : null,
+              : dataPath
+                ? describeDataDiskFix(link.name, dataPath)
+                : metric === 'disk'
+                  ? 'Open the Details tab on the node’s page to see disk usage and free up space.'
+                  : null,
           link,
         },
       }

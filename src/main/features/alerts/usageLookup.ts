@@ -1,4 +1,4 @@
-import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
+import { getDiskPercent, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -29,7 +29,9 @@ export function createUsageLookup(
       // Ignore the metrics of a node that is down, because they are out of date.
       if (node === undefined || !isFresh(node.at) || nodes.get(id)?.state !== 'ready') return null
       if (metric === 'cpu') return node.cpuPercent
-      return metric === 'memory' ? toPercent(node.memoryUsed, node.memoryTotal) : getDiskPercent(node)
+      return metric === 'memory'
+        ? toPercent(node.memoryUsed, node.memoryTotal)
+        : getDiskPercent(selectFullerDisk(node))
     }
     if (metrics === null || metric === 'disk' || !isFresh(metrics.at)) return null
     return highestUsage(metrics.tasks, services, nodes)[metric].get(id) ?? null

@@ -9,6 +9,7 @@ import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeCollector } from './nodeCollector.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
+import { listWrittenFolders } from './writtenFolders.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 
@@ -186,6 +187,7 @@ export class ClusterCollector {
 
   async #read(nodeIds: readonly string[], state: ClusterState, signal: AbortSignal): Promise<void> {
     const containers = containersByNode(state.tasks)
+    const folders = listWrittenFolders(state.services, state.tasks, state.dataFacts)
     let isOnTime = this.#watchers > 0
     const all = Promise.all(
       nodeIds.map(async (nodeId, index) => {
@@ -193,7 +195,7 @@ export class ClusterCollector {
         if (index >= READ_BATCH_SIZE)
           await pause(Math.floor(index / READ_BATCH_SIZE) * READ_BATCH_DELAY_MS, signal)
         if (signal.aborted) return
-        await node.read(containers.get(nodeId) ?? [], signal)
+        await node.read(containers.get(nodeId) ?? [], signal, [...(folders.get(nodeId) ?? [])])
         if (!isOnTime) await this.#schedulePublish(state, signal)
       }),
     )

@@ -1,5 +1,6 @@
 // Raw counters and gauges from a node's kernel or from Docker. Metrics are computed from two readings.
 import type { AppError } from '../../../shared/errors.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 
 /** `used` is the busy time and `of` is the total time. Any unit works, because only their ratio matters. */
 export interface TimeUsage {
@@ -20,6 +21,7 @@ export interface HostCounters {
   readonly diskTotal: number | null
   readonly inodePercent?: number
   readonly diskPath?: string | undefined
+  readonly dataDisk?: NodeMetrics['dataDisk']
   readonly networkReceived: number | null
   readonly networkSent: number | null
   readonly pressure: { readonly cpu: number; readonly memory: number; readonly io: number } | null

@@ -44,7 +44,7 @@ export class DiskAnalyzer {
     const full = new Set(pressures.flatMap(({ kind, id }) => (kind === 'diskFull' ? [id] : [])))
     for (const id of this.#analyses.keys()) if (!full.has(id)) this.#analyses.delete(id)
     return pressures.map((pressure) => {
-      if (pressure.kind !== 'diskFull' || pressure.lacksInodes) return pressure
+      if (pressure.kind !== 'diskFull' || pressure.lacksInodes || pressure.isDataDisk) return pressure
       const analysis = this.#analyses.get(pressure.id)
       if (analysis === undefined || isStale(analysis, pressure, now))
         void this.#analyze(pressure, now, analysis)

@@ -26,7 +26,7 @@ export function withNodeEvents(
   }
   void run(closed.signal)
   return {
-    read: (containers, signal) => reader.read(containers, signal),
+    read: (...args) => reader.read(...args),
     close: () => {
       closed.abort()
       reader.close()

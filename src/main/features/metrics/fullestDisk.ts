@@ -1,5 +1,5 @@
 // Finds a cluster's fullest disk, for the cluster list.
-import { getDiskPercent } from '../../../shared/state/diskPercent.ts'
+import { getDiskPercent, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
 import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
 import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -14,7 +14,7 @@ export function fullestDisk(
   let fullest: FullestDisk | null = null
   for (const { nodeId, at, ...disk } of nodes) {
     const node = state.nodes.get(nodeId)?.hostname
-    const percent = getDiskPercent(disk)
+    const percent = getDiskPercent(selectFullerDisk(disk))
     if (node === undefined || percent === null) continue
     if (fullest === null || percent > fullest.percent) fullest = { node, percent, at }
   }

@@ -417,6 +417,7 @@ interface ResolvedSubject {
 }
 
 function resolveSubject(state: ClusterState, { kind, id }: MetricsSubject): ResolvedSubject {
+  if (kind === 'cluster') return { subject: { kind }, names: [], service: null, cores: 0 }
   if (kind === 'stack') return { subject: { kind, name: id }, names: [id], service: null, cores: 0 }
   if (kind === 'node') {
     const node = state.nodes.get(id)

@@ -1,7 +1,7 @@
 // Runs the reader program against fake /proc and /sys trees with every installed awk, and parses its output.
 // @module-tag linux
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -188,5 +188,38 @@ describe.each(awks)('with %s', (awk) => {
     files({ 'proc/4711/cgroup': `0::/docker/${id}\n` })
     const { lines } = runReader(awk, [`+ 1 ${id} 4711`, '- 1', 't'])
     expect(lines.filter((line) => line.startsWith('1'))).toEqual([])
+  })
+
+  it('measures the writable local disks at and below host folders, and accesses no other', () => {
+    const mounts = {
+      '/': 'ext4 rw',
+      '/mnt/block\\040ü': 'xfs rw,noatime',
+      '/mnt/blocks': 'ext4 rw',
+      '/srv/app': 'btrfs rw',
+      '/srv/app/disk': 'ext4 rw',
+      '/srv/app/hung': 'nfs4 rw',
+      '/srv/app/image': 'squashfs rw',
+      '/srv/app/proc': 'proc rw',
+      '/srv/archive': 'ext4 ro',
+      '/srv/share': 'cifs rw',
+    }
+    files({
+      ...machine,
+      'proc/mounts': Object.entries(mounts)
+        .map(([point, rest]) => `dev ${point} ${rest} 0 0\n`)
+        .join(''),
+      'bin/df': `#!/bin/sh\ncase $2 in /mnt/*) echo "dev 100 100 0 100% $2";; *) echo "dev 100 10 90 10% $2";; esac`,
+    })
+    chmodSync(join(folder, 'bin/df'), 0o755)
+    const { answer } = runReader(awk, [`d '/mnt/block ü/db' /srv/app /srv/archive/a /srv/share/a`, 't'])
+    expect(answer.dataDisks.map((each) => String(each?.diskPath)).sort()).toEqual([
+      '/mnt/block ü',
+      '/srv/app',
+      '/srv/app/disk',
+    ])
+    expect(answer.disk).toMatchObject({
+      diskPath: folder,
+      dataDisk: { diskPath: '/mnt/block ü', diskUsed: 102_400 },
+    })
   })
 })

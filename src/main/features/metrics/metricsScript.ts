@@ -8,7 +8,7 @@ import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
  *
  *     + N ID [PID]  track container ID as number N; the first container's PID locates the cgroups
  *     - N           stop tracking N
- *     d             free space of Docker's and containerd's directories
+ *     d [FOLDER…]   free space of Docker's and containerd's directories, and of the shell-quoted folders
  *     t             one reading
  *
  * It responds with these lines, in which `-` marks an unknown value:
@@ -19,6 +19,7 @@ import { containerdRootFunction } from '../../core/hosts/dockerDisks.ts'
  *     n received sent
  *     p cpu memory io
  *     d total free (KiB) inodes freeInodes path, for each directory; no numbers if it cannot be measured
+ *     v             like `d`, for each mount point at or below the folders
  *     N cpu (µs) memory limit periods throttledPeriods oomKills read written received sent
  *     N ?           container N is gone
  *     ? where       the containers' cgroups were not found
@@ -112,7 +113,7 @@ function container(n,   line, part, got, cpu, used, cache, net, pid) {
   net = at[n, "net"] == "" ? "" : traffic(at[n, "net"], 0); if (net == "") { at[n, "net"] = ""; net = "- -" }
   printf "%s %s %s %s %s %s %s %s %s\n", n, known(cpu), known(used), most[n], known(got["nr_periods"]), known(got["nr_throttled"]), known(value(at[n, "oom"], "oom_kill")), disk(at[n, "io"]), net
 }
-function space(   line) { while ((df | getline line) > 0) print line; close(df) }
+function space(folders,   line, script) { script = "set -- " folders "\n" df; while ((script | getline line) > 0) print line; close(script) }
 function reading(   part, n, net) {
   split(first("/proc/uptime") " " first("/proc/loadavg"), part, " "); print "t", part[1], part[3], part[4], part[5]
   print "c" ticks()
@@ -124,7 +125,7 @@ function reading(   part, n, net) {
 BEGIN { root = "/sys/fs/cgroup"; df = ENVIRON["swarmdeck_disks"]; n = split(cards, names, " "); for (i = 1; i <= n; i++) card[names[i]] = 1 }
 $1 == "+" { if (!learned) learned = learn($4, $3); if (learned) watch($2, $3); else print "? where" }
 $1 == "-" { delete watched[$2] }
-$1 == "d" { space() }
+$1 == "d" { space(substr($0, 3)) }
 $1 == "t" { reading(); print "."; fflush() }
 `
 
@@ -150,11 +151,26 @@ exec $a -v "cards=$n" ${shellQuote(packed)}`
 const configuredRootDir = String.raw`"$(sed -n 's/.*"data-root"[^"]*"\([^"]*\)".*/\1/p' /etc/docker/daemon.json 2>/dev/null | grep . || echo /var/lib/docker)"`
 
 /**
- * Prints a `d` line for Docker's directory, and then one for containerd's.
+ * Reads folders and then the mount table, and prints the writable local file systems at or below the folders. It
+ * never accesses a folder, because that blocks on a hung share.
+ */
+const selectMounts = String.raw`
+NR == FNR { sub(/\/?$/, "/"); folders[$0]; next }
+{ point = $2; gsub(/\\040/, " ", point); sub(/\/?$/, "/", point)
+  local[point] = $3 ~ /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|vfat|exfat|ntfs3|fuseblk|tmpfs)$/ && $4 ~ /^rw/ }
+END { for (folder in folders) { above = ""
+    for (point in local) if (index(point, folder) == 1) used[point]; else if (index(folder, point) == 1 && length(point) > length(above)) above = point
+    if (!(folder in local)) used[above] }
+  for (point in used) if (local[point]) print (point == "/" ? point : substr(point, 1, length(point) - 1)) }`
+
+/**
+ * Prints a `d` line for Docker's directory, then one for containerd's, and then the `v` lines for the folders in `$@`.
  * @param rootDir Docker's data root, or null if Docker is down
  */
 export const buildDiskScript = (rootDir: string | null, hasContainerdStore: boolean): string => String.raw`
 ${hasContainerdStore ? containerdRootFunction : ''}
+space() { echo $1 $({ $3 df -Pk "$2" && $3 df -Pi "$2"; } 2>/dev/null | sed -nE 's/.* ([0-9]+) +[0-9]+ +(-?[0-9]+) +([0-9]+%|-) .*/\1 \2/p') "$2"; }
 for d in ${rootDir === null ? configuredRootDir : shellQuote(rootDir)} ${hasContainerdStore ? '"$(containerd_root)"' : ''}; do
-  [ -z "$d" ] || echo d $({ df -Pk "$d" && df -Pi "$d"; } 2>/dev/null | sed -nE 's/.* ([0-9]+) +[0-9]+ +(-?[0-9]+) +([0-9]+%|-) .*/\1 \2/p') "$d"
-done`
+  [ -z "$d" ] || space d "$d"
+done
+[ $# = 0 ] || printf '%s\n' "$@" | awk ${shellQuote(selectMounts)} - /proc/mounts | while read -r d; do space v "$d" 'timeout -s KILL 5'; done`

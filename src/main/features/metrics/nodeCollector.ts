@@ -63,13 +63,21 @@ export class NodeCollector {
    * Takes one reading. Does nothing during another read, right after one, or while backing off after a
    * failure. Never rejects: a failure is stored in `error`.
    */
-  async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<void> {
+  async read(
+    containers: readonly TaskContainer[],
+    signal: AbortSignal,
+    folders?: readonly string[],
+  ): Promise<void> {
     const isTooSoon = performance.now() < Math.max(this.#retryAt, this.#readAt + MIN_INTERVAL_MS)
     if (this.#busy || isTooSoon) return
     this.#busy = true
     try {
       this.#reader ??= await this.#open(withTimeout(signal, OPEN_TIMEOUT_MS))
-      const { tasks, ...reading } = await this.#reader.read(containers, withTimeout(signal, READ_TIMEOUT_MS))
+      const { tasks, ...reading } = await this.#reader.read(
+        containers,
+        withTimeout(signal, READ_TIMEOUT_MS),
+        folders,
+      )
       const last = this.#span?.now ?? null
       if (reading.at === last?.at) return
       this.#span = { before: this.#error === null ? last : null, now: reading }

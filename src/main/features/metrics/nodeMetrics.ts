@@ -32,6 +32,7 @@ export function computeNodeMetrics(nodeId: string, { before, now }: ReadingPair)
     diskTotal: machine.diskTotal,
     inodePercent: machine.inodePercent,
     diskPath: machine.diskPath,
+    dataDisk: machine.dataDisk,
     networkIn: rateOf('networkReceived'),
     networkOut: rateOf('networkSent'),
     pressure: machine.pressure,

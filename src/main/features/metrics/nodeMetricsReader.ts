@@ -16,9 +16,14 @@ export interface TaskContainer {
 export interface Reader {
   /**
    * May return the previous reading if a new one would be too expensive.
+   * @param folders the host folders whose disks are measured too
    * @throws AppError if the node cannot be read. The reader is unusable afterward.
    */
-  read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading>
+  read(
+    containers: readonly TaskContainer[],
+    signal: AbortSignal,
+    folders?: readonly string[],
+  ): Promise<Reading>
   close(): void
 }
 

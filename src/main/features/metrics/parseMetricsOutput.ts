@@ -6,7 +6,7 @@ import type { TaskContainer } from './nodeMetricsReader.ts'
 /** Returns the key that identifies a container's line in the script output. */
 type KeyOf = (container: TaskContainer) => string | number | undefined
 
-type DiskCounters = Pick<HostCounters, 'diskUsed' | 'diskTotal' | 'inodePercent' | 'diskPath'>
+type DiskCounters = Pick<HostCounters, 'diskUsed' | 'diskTotal' | 'inodePercent' | 'diskPath' | 'dataDisk'>
 
 function toDiskCounters([total, free, inodes, freeInodes]: ReadonlyArray<
   number | null
@@ -18,9 +18,13 @@ function toDiskCounters([total, free, inodes, freeInodes]: ReadonlyArray<
   return { ...space, inodePercent: Math.floor((100 * (inodes - freeInodes)) / inodes) }
 }
 
+const findFullest = (disks: ReadonlyArray<DiskCounters | null>): DiskCounters | undefined =>
+  disks.filter((each) => each !== null).sort((a, b) => (getDiskPercent(b) ?? 0) - (getDiskPercent(a) ?? 0))[0]
+
 export class ReaderOutput {
   /** Docker's disk, and then containerd's. An entry is null if that disk could not be measured. */
   readonly disks: Array<DiskCounters | null> = []
+  readonly dataDisks: Array<DiskCounters | null> = []
   /** Whether the script could locate the containers' cgroups. */
   findsContainers = true
   readonly #lines = new Map<string, string>()
@@ -32,9 +36,10 @@ export class ReaderOutput {
     if (key === '.') return false
     if (key === '?') this.findsContainers = false
     else this.#lines.set(key, line)
-    if (key === 'd') {
-      const disk = toDiskCounters(this.#numbers('d'))
-      this.disks.push(disk && { ...disk, diskPath: /\/.*/.exec(line)?.[0] })
+    if (key === 'd' || key === 'v') {
+      const disk = toDiskCounters(this.#numbers(key))
+      const disks = key === 'd' ? this.disks : this.dataDisks
+      disks.push(disk && { ...disk, diskPath: /\/.*/.exec(line)?.[0] })
     }
     return true
   }
@@ -42,7 +47,8 @@ export class ReaderOutput {
   /** The fullest disk. Null if Docker's own disk is unknown, because the other one says nothing about it. */
   get disk(): DiskCounters | null {
     const [data = null, images = null] = this.disks
-    return data && images && (getDiskPercent(images) ?? 0) > (getDiskPercent(data) ?? 0) ? images : data
+    const dataDisk = findFullest(this.dataDisks)
+    return data && { ...(findFullest([data, images]) ?? data), ...(dataDisk && { dataDisk }) }
   }
 
   /** @param disk the most recent disk usage, which may be from an earlier response */

@@ -85,3 +85,15 @@ it('shows resource pressure in the cluster health while the node exists', () => 
   const gone = { ...sampleState({ nodes: [sampleNode({ id: 'other' })] }), pressures }
   expect(clusterHealth(gone).overall).toBe('healthy')
 })
+
+it.each([
+  ['a full data disk', 10, 'Delete files in /mnt/block on node1'],
+  ['Docker’s own disk, measured again a moment later', 99.9, undefined],
+])('names the folder of %s', (_, dockerGib, remedy) => {
+  const dataDisk = { diskUsed: 100 * GIB, diskTotal: 100 * GIB, diskPath: '/mnt/block' }
+  const nodes = [{ ...node, diskUsed: dockerGib * GIB, dataDisk }]
+  const pressures = new PressureMonitor().update({ at: minutes(0), nodes, tasks: [] })
+  const { reasons } = clusterHealth({ ...sampleState({ nodes: [sampleNode({ id: 'node1' })] }), pressures })
+  const found = reasons.filter(({ kind }) => kind === 'diskFull')
+  expect(found.map((each) => each.remedy?.match(/Delete files in .* on node1/)?.[0])).toEqual([remedy])
+})

@@ -1,5 +1,5 @@
 // Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
-import { getDiskPercent, isLimitedByInodes } from '../../../shared/state/diskPercent.ts'
+import { getDiskPercent, isLimitedByInodes, selectFullerDisk } from '../../../shared/state/diskPercent.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { DiskDetails } from '../../core/state/health/fullDisk.ts'
@@ -60,11 +60,13 @@ export class PressureMonitor {
       if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left, ...details })
     }
     for (const node of nodes) {
-      const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } = node
-      check('diskFull', nodeId, getDiskPercent(node) ?? 0, left(diskUsed, diskTotal), {
-        usedBytes: diskUsed ?? 0,
-        path: node.diskPath,
-        ...(isLimitedByInodes(node) && { lacksInodes: true }),
+      const { nodeId, memoryUsed, memoryTotal } = node
+      const disk = selectFullerDisk(node)
+      check('diskFull', nodeId, getDiskPercent(disk) ?? 0, left(disk.diskUsed, disk.diskTotal), {
+        usedBytes: disk.diskUsed ?? 0,
+        path: disk.diskPath,
+        ...(isLimitedByInodes(disk) && { lacksInodes: true }),
+        ...(disk === node.dataDisk && { isDataDisk: true }),
       })
       check('memoryFull', nodeId, percentUsed(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))
     }

@@ -62,7 +62,7 @@ export function describeProbeError(node: LostNode, thrown: unknown): LostNodeDia
     }
   if (NO_RESPONSE_CODES.has(code))
     return {
-      probeResult: 'it is not responding to Swarmdeck either',
+      probeResult: 'the server responds neither to the managers nor to Swarmdeck',
       fix: {
         remedy: 'Check the server’s power and network. If it has a new IP address, rejoin it.',
         rejoin: { address: null },

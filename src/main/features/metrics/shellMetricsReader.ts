@@ -1,6 +1,7 @@
 // Reads a node's counters through its shell, with one long-running script that responds to each request.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { driverStatus, usesContainerdStore } from '../../core/hosts/dockerDisks.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
@@ -84,7 +85,11 @@ class ShellReader implements Reader {
     this.#diskScript = diskScript
   }
 
-  async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading> {
+  async read(
+    containers: readonly TaskContainer[],
+    signal: AbortSignal,
+    folders: readonly string[] = [],
+  ): Promise<Reading> {
     let partialError: AppError | null = null
     const commands = await this.#getTrackingCommands(containers, signal).catch((error: unknown) => {
       signal.throwIfAborted()
@@ -92,14 +97,16 @@ class ShellReader implements Reader {
       return new Array<string>()
     })
     const isDiskDue = performance.now() >= this.#diskDueAt
-    if (isDiskDue) commands.push('d')
+    // The script reads one command per line.
+    const quoted = folders.flatMap((each) => (each.includes('\n') ? [] : shellQuote(each))).join(' ')
+    if (isDiskDue) commands.push(`d ${quoted}`)
     const response = new ReaderOutput()
     this.#session.send([...commands, 't'])
     while (response.addLine(await this.#session.readLine(signal)));
     if (isDiskDue) {
-      const needsRoot = response.disks.includes(null)
+      const needsRoot = [...response.disks, ...response.dataDisks].includes(null)
       this.#diskDueAt = performance.now() + (needsRoot ? ROOT_DISK_INTERVAL_MS : DISK_INTERVAL_MS)
-      this.#disk = (needsRoot ? await this.#readDiskAsRoot(signal) : null) ?? response.disk
+      this.#disk = (needsRoot ? await this.#readDiskAsRoot(quoted, signal) : null) ?? response.disk
     }
     if (!response.findsContainers) this.#hasLocatedCgroups = 'never'
     const reading = response.reading(
@@ -126,8 +133,12 @@ class ShellReader implements Reader {
   }
 
   /** A directory above Docker's may be closed to the login. A failure must not cost the other metrics. */
-  async #readDiskAsRoot(signal: AbortSignal): Promise<ReaderOutput['disk']> {
-    const result = await runAsRootIfPossible(this.#host, this.#diskScript, signal).catch(() => null)
+  async #readDiskAsRoot(folders: string, signal: AbortSignal): Promise<ReaderOutput['disk']> {
+    const result = await runAsRootIfPossible(
+      this.#host,
+      `set -- ${folders}\n${this.#diskScript}`,
+      signal,
+    ).catch(() => null)
     const output = new ReaderOutput()
     for (const line of result?.stdout.split('\n') ?? []) output.addLine(line)
     return output.disk
@@ -223,9 +234,10 @@ class ScriptSession {
 }
 
 async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
+  const decoder = new TextDecoder()
   let rest = ''
   for await (const chunk of chunks) {
-    const lines = (rest + Buffer.from(chunk).toString('latin1')).split('\n')
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
     rest = lines.pop() ?? ''
     yield* lines
   }

@@ -48,8 +48,13 @@ function useSearch(): readonly [URLSearchParams, (name: string, value: string) =
   return [search, set]
 }
 
-const totalLabels = { node: 'Whole node', service: 'Sum', stack: 'Sum' } as const
-const breakdownLabels = { node: 'Each task', service: 'Each task', stack: 'Each service' } as const
+const totalLabels = { node: 'Whole node', service: 'Sum', stack: 'Sum', cluster: 'Sum' } as const
+const breakdownLabels = {
+  node: 'Each task',
+  service: 'Each task',
+  stack: 'Each service',
+  cluster: 'Each service',
+} as const
 
 export interface MetricsControlsProps {
   readonly kind: MetricsSubject['kind']

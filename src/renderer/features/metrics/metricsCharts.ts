@@ -57,7 +57,7 @@ const MAX_LINES = 6
 export function chartViews(input: ChartsInput): readonly ChartView[] {
   const { history, kind, isSum, isByNode = false } = input
   const { cpuLimit, cpuReserved, memoryLimit, memoryReserved } = history.bounds
-  const grouping = isByNode ? 'per node' : kind === 'stack' ? 'per service' : 'per task'
+  const grouping = isByNode ? 'per node' : kind === 'stack' || kind === 'cluster' ? 'per service' : 'per task'
   const note = isSum ? 'total' : grouping
   // Limits and reservations apply to each task, so they are drawn only if the chart has a line per task.
   const withBounds = kind === 'service' && !isSum && !isByNode

@@ -1,11 +1,12 @@
 import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { useNavigate } from 'react-router'
+import { Link, useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { useThrottledMetrics } from '../../api/useMetrics.ts'
+import { canOpenPage } from '../../api/useStackScope.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ListPage } from '../../ui/page/ListPage.tsx'
@@ -57,7 +58,16 @@ export function ServicesPage() {
       pane={ServicePane}
       menu={serviceMenu}
       bulk={bulkActions}
-      create={<NewServiceButton connectionId={connection.id} />}
+      create={
+        <>
+          {canOpenPage(connection, address.metrics(connection.id)) && (
+            <Button variant="default" component={Link} to={address.metrics(connection.id)}>
+              Metrics
+            </Button>
+          )}
+          <NewServiceButton connectionId={connection.id} />
+        </>
+      }
       empty={
         <EmptyState title="No services yet" action={<NewServiceButton connectionId={connection.id} />}>
           A service runs an image as one or more tasks and keeps them running on any eligible node.

@@ -20,6 +20,8 @@ export interface DiskDetails {
   readonly path?: string | undefined
   /** True if the number of files is the limit, not their size. */
   readonly lacksInodes?: boolean
+  /** True if the disk holds services' host folders, and not Docker's data. */
+  readonly isDataDisk?: boolean
   /** Set once the disk has been measured. `fullInMs` is set if the disk will be full within a day. */
   readonly disk?: DiskContents & { readonly fullInMs: number | null }
 }
@@ -69,11 +71,14 @@ export function describeFullDisk(
   return {
     text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatDuration(disk.fullInMs)}` : ''}`,
     because: `${amount}% of ${label} is used${describeDiskUsage(disk?.parts ?? [])}`,
-    remedy: null,
+    remedy: pressure.isDataDisk ? describeDataDiskFix(name, path) : null,
     action: null,
     ...suggestFix(id, name, pressure),
   }
 }
+
+export const describeDataDiskFix = (node: string, path = '/'): string =>
+  `Services write to host folders on this disk. Delete files in ${path} on ${node}, or enlarge the disk.`
 
 function suggestFix(
   id: string,

@@ -37,15 +37,18 @@ export function buildCharts({ times, lines }: HistoryData, subject: Subject, cor
     return byName
   }
   const isTotal = ({ kind }: SeriesKey): boolean => kind === (subject.kind === 'node' ? 'node' : 'service')
-  const isPart = ({ kind }: SeriesKey): boolean => kind === (subject.kind === 'stack' ? 'service' : 'task')
+  const isPart = ({ kind }: SeriesKey): boolean =>
+    kind === (subject.kind === 'stack' || subject.kind === 'cluster' ? 'service' : 'task')
   const totalSeries = (measure: Measure, name = ''): Series[] => {
     const all = [...rows(measure, isTotal).values()]
     return all.length === 0 ? [] : [{ name, values: [...sumRows(all)] }]
   }
+  // Among many services, the cause of a short peak can have a low total.
+  const rank = subject.kind === 'cluster' ? peak : total
   const breakdown = (measure: Measure, factor = 1, nameOf?: (key: SeriesKey) => string): Series[] =>
     [...rows(measure, isPart, factor, nameOf)]
       .filter(([, values]) => values.some((value) => value !== null))
-      .sort(([, one], [, other]) => total(other) - total(one))
+      .sort(([, one], [, other]) => rank(other) - rank(one))
       .slice(0, MAX_BREAKDOWN_SERIES)
       .map(([name, values]) => ({ name, values: [...values] }))
   const perNode = (measure: Measure): Series[] =>
@@ -67,4 +70,5 @@ const sumRows = (rows: readonly Row[]): Row =>
     return known.length === 0 ? null : rounded(known.reduce((sum, value) => sum + value, 0))
   })
 
+const peak = (row: Row): number => Math.max(...row.map((value) => value ?? 0))
 const total = (row: Row): number => row.reduce<number>((sum, value) => sum + (value ?? 0), 0)

@@ -196,6 +196,7 @@ class SqliteBlockFile implements OpenBlockFile {
 function conditionOf(subject: Subject): readonly [condition: string, value: string] {
   if (subject.kind === 'node')
     return [`kind = 'node' AND name = ? OR kind = 'task' AND node_id = ?`, subject.nodeId]
+  if (subject.kind === 'cluster') return ['kind IN (?, ?)', 'service']
   if (subject.kind === 'stack') return [`kind = 'service' AND owner = ? AND owner = ?`, subject.name]
   return [`kind = 'service' AND name = ? OR kind = 'task' AND owner = ?`, subject.name]
 }

@@ -43,11 +43,13 @@ export type Subject =
   | { readonly kind: 'node'; readonly nodeId: string }
   | { readonly kind: 'service'; readonly name: string }
   | { readonly kind: 'stack'; readonly name: string }
+  | { readonly kind: 'cluster' }
 
-/** The chart of a node or service includes its tasks. The chart of a stack includes its services. */
+/** The chart of a node or service includes its tasks. The chart of a stack or cluster includes its services. */
 export function belongsTo({ kind, name, owner, nodeId }: SeriesKey, subject: Subject): boolean {
   if (subject.kind === 'node')
     return (kind === 'node' && name === subject.nodeId) || (kind === 'task' && nodeId === subject.nodeId)
+  if (subject.kind === 'cluster') return kind === 'service'
   if (subject.kind === 'stack') return kind === 'service' && owner === subject.name
   return (kind === 'service' && name === subject.name) || (kind === 'task' && owner === subject.name)
 }
