@@ -197,3 +197,11 @@ export const UNTIL_RESOLVED = '9999-12-31T00:00:00.000Z'
 
 export const isOpenAndUnmuted = ({ endedAt, mutedUntil }: Alert, now: number): boolean =>
   endedAt === null && (mutedUntil === null || Date.parse(mutedUntil) <= now)
+
+/** How long the problem itself lasted, such as `12 min`. */
+export function formatAlertDuration({ since, endedAt, period }: Alert): string {
+  const ms = Date.parse(period?.to ?? endedAt ?? since) - Date.parse(period?.from ?? since)
+  const minutes = Math.max(1, Math.round(ms / 60_000))
+  if (minutes < 120) return `${minutes} min`
+  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} d`
+}

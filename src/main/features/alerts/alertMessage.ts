@@ -1,7 +1,12 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { toLine, toSentences } from '../../../shared/text/toSentences.ts'
-import { NO_CLUSTER, type Alert, type AlertChannel } from '../../../shared/state/alert.ts'
+import {
+  formatAlertDuration,
+  NO_CLUSTER,
+  type Alert,
+  type AlertChannel,
+} from '../../../shared/state/alert.ts'
 import type { StoredAlert } from './alertStore.ts'
 import { isUnreachableAlert, parseAlertKey } from './problemKey.ts'
 
@@ -23,7 +28,7 @@ export interface Message {
   readonly total: number
 }
 
-export interface AlertNotification extends Pick<StoredAlert, 'alert' | 'sentAs'> {
+export interface AlertNotification extends Pick<StoredAlert, 'alert' | 'sentAs' | 'isUnconfirmed'> {
   /** True if the alert was sent before and is still firing. */
   readonly isReminder?: boolean
   /** True if the alert ended before the channel could receive it. */
@@ -188,11 +193,12 @@ function describeCause({
   return toLine(`${impact?.summary ?? toSentences(because)} ${age}`)
 }
 
-function describeEnd({ alert, isMissed = false }: AlertNotification): string {
+function describeEnd({ alert, isMissed = false, isUnconfirmed }: AlertNotification): string {
+  if (isUnconfirmed) return 'It was not checked for a while, and has now recovered.'
   const endedAt = alert.endedAt ?? alert.since
   const end = isMissed || isLate(endedAt) ? ` and ended at ${formatTime(alert.period?.to ?? endedAt)}` : ''
   const missed = isMissed ? `This alert could not be sent earlier. ${toSentences(alert.because)}` : ''
-  return toLine(`It lasted ${formatDuration(alert)}${end}. ${missed}`)
+  return toLine(`It lasted ${formatAlertDuration(alert)}${end}. ${missed}`)
 }
 
 const isLate = (time: string): boolean => Date.now() - Date.parse(time) > LATE_AFTER_MS
@@ -211,14 +217,6 @@ function formatTime(at: string): string {
     minute: '2-digit',
     timeZoneName: 'short',
   })
-}
-
-/** For example, `12 min`. */
-function formatDuration({ since, endedAt, period }: Alert): string {
-  const ms = Date.parse(period?.to ?? endedAt ?? since) - Date.parse(period?.from ?? since)
-  const minutes = Math.max(1, Math.round(ms / 60_000))
-  if (minutes < 120) return `${minutes} min`
-  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} d`
 }
 
 export function buildDesktopNotification(

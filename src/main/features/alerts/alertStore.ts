@@ -55,7 +55,10 @@ const alertDetails = alert.pick({
 })
 
 const sentAlerts = z.record(z.string(), z.array(alert.pick({ ruleName: true, since: true })))
-const alertDocument = alertDetails.extend({ sentAs: sentAlerts.optional() })
+const alertDocument = alertDetails.extend({
+  sentAs: sentAlerts.optional(),
+  isUnconfirmed: z.boolean().optional(),
+})
 
 /** Marks a channel that has not received an alert yet. If the alert ends first, it gets one late message. */
 export const QUEUED = ''
@@ -68,6 +71,8 @@ export interface StoredAlert {
   readonly told: Readonly<Record<string, string>>
   /** The earlier alerts that this alert continues, as each channel received them, by channel id. */
   readonly sentAs?: z.infer<typeof sentAlerts> | undefined
+  /** The alert ended without an observed recovery, so a later recovery still sends "Resolved". */
+  readonly isUnconfirmed?: boolean | undefined
 }
 
 export interface AlertStore {
@@ -80,7 +85,7 @@ export interface AlertStore {
    * every channel, even if it is held.
    */
   listPendingResolved(connectionId: string, now: number): StoredAlert[]
-  /** Returns the ended alerts whose "resolved" message has been held for long enough. */
+  /** Returns the ended alerts whose "resolved" message has been held for long enough, or awaits a recovery. */
   listHeld(connectionId: string, now: number): StoredAlert[]
   /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
   listRecent(connectionId: string): Alert[]
@@ -99,8 +104,8 @@ export interface AlertStore {
   /** Adds an alert from another store, under a new ID. */
   adopt(stored: StoredAlert): void
   updateDetails(id: number, details: AlertDetails): void
-  /** @param shouldNotify true to send a "resolved" message to the channels that received the alert */
-  resolve(id: number, now: number, shouldNotify: boolean, holdMs?: number, period?: Alert['period']): void
+  /** @param hasRecovered true to send a "resolved" message to the channels that received the alert */
+  resolve(id: number, now: number, hasRecovered: boolean, holdMs?: number, period?: Alert['period']): void
   /** Lets a held "resolved" message be sent. */
   release(id: number, now: number): void
   /** Cancels the held "resolved" message of `endedId`. Its channels count as notified of `openId` instead. */
@@ -132,11 +137,12 @@ const row = z
       since,
       ended_at,
       muted_until,
-      document: { sentAs, ...details },
+      document: { sentAs, isUnconfirmed, ...details },
       told: notifiedAt,
     }) => ({
       key,
       sentAs,
+      isUnconfirmed,
       told: z.record(z.string(), z.string()).parse(JSON.parse(notifiedAt)),
       alert: {
         resolvedAt: null,
@@ -241,7 +247,8 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       ),
     listHeld: (connectionId, now) =>
       read(
-        `${OF_CLUSTER} AND ended_at > ? AND document ->> 'heldUntil' <= ?`,
+        `${OF_CLUSTER} AND ended_at > ? AND (document ->> 'heldUntil' <= ?
+         OR (told <> '{}' AND document ->> 'isUnconfirmed' AND document ->> 'resolvedAt' IS NULL))`,
         connectionId,
         toIso(now - 7 * DAY_MS),
         toIso(now),
@@ -333,12 +340,12 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       patch(openId, { heldUntil: toIso(heldUntil), sentAs })
       patch(endedId, { heldUntil: null })
     },
-    resolve: (id, now, shouldNotify, holdMs = 0, period) => {
+    resolve: (id, now, hasRecovered, holdMs = 0, period) => {
       const news = holdMs === 0 ? { resolvedAt: toIso(now) } : { heldUntil: toIso(now + holdMs) }
       write(
         'UPDATE alerts SET ended_at = ?, document = json_patch(document, ?) WHERE id = ?',
         toIso(now),
-        JSON.stringify({ heldUntil: null, period, ...(shouldNotify && news) }),
+        JSON.stringify({ heldUntil: null, period, ...(hasRecovered ? news : { isUnconfirmed: true }) }),
         id,
       )
       write('DELETE FROM alerts WHERE ended_at < ?', toIso(now - RETENTION_DAYS * DAY_MS))

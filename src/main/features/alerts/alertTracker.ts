@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isOpenAndUnmuted, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
 import type { FindingKind } from '../../../shared/state/findingKinds.ts'
 import { REPEAT_WINDOW_MS } from '../../core/state/health/downtime.ts'
-import type { AlertStore, StoredAlert } from './alertStore.ts'
+import { QUEUED, type AlertStore, type StoredAlert } from './alertStore.ts'
 import type { ClusterAlerts } from './dueMessages.ts'
 import { FLAPPING_WINDOW_MS, getRelapseHoldMs, getResolutionHoldMs, isSameOutage } from './flapping.ts'
 import { findRule, type Evaluation } from './observation.ts'
@@ -90,8 +90,8 @@ export class AlertTracker {
     this.#timers.set(cluster.id, { ...timers, pending, cleared: this.#endCleared(round, timers.cleared) })
     const open = alertStore.listFiring(cluster.id)
     const isOver = (key: string): boolean => !open.has(key) && ['ok', 'removed'].includes(observe(key))
-    for (const { key, alert } of alertStore.listHeld(cluster.id, now))
-      if (isOver(key)) alertStore.release(alert.id, now)
+    for (const { key, alert, isUnconfirmed } of alertStore.listHeld(cluster.id, now))
+      if (isOver(key) && (!isUnconfirmed || observe(key) === 'ok')) alertStore.release(alert.id, now)
     const checks = new Map(failing.map((each) => [each.key, each]))
     return {
       cluster,
@@ -162,7 +162,7 @@ export class AlertTracker {
 
   #endCleared({ observe, findEnd, rules, now, open, listRecent }: Round, before: Cleared): Cleared {
     const cleared: Cleared = new Map()
-    for (const [key, { alert }] of open) {
+    for (const [key, { alert, told }] of open) {
       const observation = observe(key)
       if (observation === 'failing' || observation === 'unknown') continue
       const rule = findRule(rules, key)
@@ -179,7 +179,10 @@ export class AlertTracker {
       const holdMs = isEvent ? 0 : getResolutionHoldMs(alert, listRecent(key))
       const to = new Date(Math.min(since, findEnd?.(key) ?? since)).toISOString()
       const period = alert.period && { ...alert.period, to }
-      this.#deps.alertStore.resolve(alert.id, now, wasOk && !isMuted(alert), holdMs, period)
+      // Only a channel that has received the alert needs to know that it ended while muted, or without a recovery.
+      for (const [channelId, at] of wasOk && !isMuted(alert) ? [] : Object.entries(told))
+        if (at === QUEUED) this.#deps.alertStore.markNotified([alert.id], channelId, null)
+      this.#deps.alertStore.resolve(alert.id, now, wasOk, holdMs, period)
     }
     return cleared
   }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Service } from '../../../shared/model/swarm/service.ts'
-import { channelDraft } from '../../../shared/state/alert.ts'
+import { channelDraft, UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
 import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import {
   alerts,
@@ -70,4 +70,45 @@ it('continues each earlier alert once, and only for the channels that received i
   const { chat, broken } = alertStore.listFiring('a').get('again')?.sentAs ?? {}
   expect(chat?.map(({ ruleName }) => ruleName).sort()).toEqual(['down', 'looping'])
   expect(broken).toBeUndefined()
+})
+
+const setWeb = (changes: Partial<Service> = {}): void => {
+  const services = [sampleService({ name: 'web', desired: 2, running: 2, ...changes })]
+  setClusters(cluster('a', 'prod', { nodes: nodes([]), services }))
+}
+const mute = () => alertStore.mute([alertStore.newestId()], UNTIL_RESOLVED)
+const stop = () => setWeb({ desired: 0, running: 0, health: 'stopped' })
+const setRules = (on: boolean) =>
+  alertStore.updateSettings((all) => ({ ...all, rules: all.rules.map((rule) => ({ ...rule, on })) }))
+
+it.each([
+  ['that was muted', mute, 'It lasted 13 min'],
+  ['whose service was stopped', stop, 'has now recovered'],
+  ['whose rule was off', () => setRules(false), 'has now recovered'],
+])('a sent alert %s gets one resolution, after the recovery', async (_, silence, text) => {
+  const { wait, channel, restart } = await startWithChannel()
+  setWeb({ running: 0 })
+  expect(await wait(3)).toHaveLength(1)
+  silence()
+  expect(await wait(10)).toEqual([])
+  restart()
+  setWeb()
+  setRules(true)
+  expect(await wait(10)).toEqual(['[prod] Resolved: web is running 0 of 2 replicas'])
+  expect(channel.messages[1]?.text).toContain(text)
+  expect(channel.messages[1]?.alerts[0]?.since).toBe(channel.messages[0]?.alerts[0]?.since)
+})
+
+it.each([mute, stop])('a channel that never got a silenced alert gets no resolution', async (silence) => {
+  const { wait, channel } = await startWithChannel()
+  channel.isUp = false
+  setWeb({ running: 0 })
+  await wait(2)
+  const [id = 0] = [...alertStore.listFiring('a').values()].map(({ alert }) => alert.id)
+  if (silence === mute) alertStore.mute([id], UNTIL_RESOLVED)
+  else silence()
+  await wait(3)
+  channel.isUp = true
+  setWeb()
+  expect(await wait(10)).toEqual([])
 })

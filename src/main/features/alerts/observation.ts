@@ -7,7 +7,8 @@ import { parseAlertKey } from './problemKey.ts'
 /**
  * - `ok` needs fresh evidence. It is the only result that sends "Resolved".
  * - `unknown` neither opens nor ends an alert.
- * - `removed` ends an alert without a message, because the subject or its rule is gone.
+ * - `removed` ends an alert without a message, because the subject or its rule is gone. If the subject returns and
+ *   is `ok`, the channels that received the alert still get "Resolved".
  */
 export type Observation = 'ok' | 'failing' | 'unknown' | 'removed'
 export type Recovery = Exclude<Observation, 'failing'>

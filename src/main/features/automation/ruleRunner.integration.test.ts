@@ -344,3 +344,14 @@ describe('data stored before rules had codes and owners', () => {
     expect(owners).toEqual({ mia: 't1', expired: null, ada: null })
   })
 })
+
+it('a rule that Swarmdeck turned off stays a problem until it is turned on', async () => {
+  const { add, automation, ruleStore } = await setup()
+  const rule = add()
+  const problem = { code: 'tokenRevoked', text: 'Disabled', since: new Date().toISOString() } as const
+  ruleStore.save({ ...rule, on: false, problem }, null)
+  automation.rules.change(rule.id, { name: 'Renamed' }, testCaller)
+  expect(automation.failures('c1')).toMatchObject([{ text: 'The rule “Renamed” was disabled' }])
+  automation.rules.change(rule.id, { on: true }, testCaller)
+  expect(automation.failures('c1')[0]).toMatchObject({ state: 'ok' })
+})

@@ -74,7 +74,8 @@ export class Rules {
       next.actions = withHostFolders(this.#withImageState(next, rule.actions), rule.actions)
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
-    if (hasSameTrigger) store.save(next, nextAt)
+    // The reason why Swarmdeck turned a rule off stays until the rule is turned on again.
+    if (hasSameTrigger || (!rule.on && !next.on)) store.save(next, nextAt)
     else store.save(skipPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 

@@ -11,6 +11,7 @@ import { listSteps, type Finding, type Step } from './problemSteps.ts'
 import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
+import { toSentences } from '../../../shared/text/toSentences.ts'
 import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
 export interface ListLine {
@@ -129,7 +130,9 @@ function toLine(problem: Finding, status: Status, connectionId: string): ListLin
     text,
     isVerbatim: kind === 'failure' || kind === 'alert',
     subject: link?.kind === 'node' || link?.kind === 'service' ? { ...link, kind: link.kind } : null,
-    details: [because, remedy, host && `Reported by ${host}`].flatMap((each) => each ?? []),
+    details: [because && toSentences(because), remedy, host && `Reported by ${host}`].flatMap(
+      (each) => each ?? [],
+    ),
     evidence,
     fixes: problem.fixes,
     steps: listSteps(problem, connectionId),

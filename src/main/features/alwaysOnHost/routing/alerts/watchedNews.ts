@@ -68,7 +68,7 @@ export function createWatchedNews({ core, link, hostAlerts }: RoutingDeps): () =
       return isReminderDue(alert, ruleOf(alert), checkedAt, until) ? { alert, isReminder: true } : []
     })
     const resolved = all
-      .filter(isStored)
+      .filter((each) => isStored(each) && isOpenAndUnmuted({ ...each.row, endedAt: null }, now))
       .flatMap(({ row: alert }) => (alert.endedAt !== null && alert.resolvedAt !== null ? { alert } : []))
     const times = [...firing, ...resolved].map(({ alert }) => Date.parse(alert.endedAt ?? alert.since))
     if (isStillGrouping(times, now)) return []
