@@ -71,7 +71,7 @@ test(
     await test.step('select a range', async () => {
       const pause = Date.parse(shown.find((line) => line.text === 'line 20')?.at ?? '') + 1000
 
-      await logs.setCustomRange('Last 500 lines', { tail: '3' })
+      await logs.setCustomRange('Last 500 per task', { tail: '3' })
       await expect(logs.line('line 22')).toBeHidden()
       await expect(logs.line('line 25')).toBeVisible()
       expect((await logs.download()).map((line) => line.text)).toEqual(['line 23', 'line 24', 'line 25'])
@@ -114,7 +114,7 @@ test(
     await waitUntilRunning(docker, 'chatty')
     const screen = await cluster.open('services/chatty/logs')
     const logs = new Logs(screen.page)
-    await logs.selectRange('Last 500 lines', 'Everything')
+    await logs.selectRange('Last 500 per task', 'Everything')
     await expect(logs.lines.getByText(/^line \d{3,} from/).first()).toBeVisible()
 
     await logs.pause.click()

@@ -16,23 +16,27 @@ interface StreamState<T> extends LatestStreamItem<T> {
   readonly source: unknown
 }
 
-/** @param open must be stable (use `useCallback`), because a new function opens a new stream */
-export function useLatestStreamItem<T>(open: (signal: AbortSignal) => AsyncIterable<T>): LatestStreamItem<T> {
+/** @param open must be stable (use `useCallback`), because a new function opens a new stream. Null opens none. */
+export function useLatestStreamItem<T>(
+  open: ((signal: AbortSignal) => AsyncIterable<T>) | null,
+): LatestStreamItem<T> {
   const { transportStatus } = useApi()
   const [state, setState] = useState<StreamState<T>>({ source: open, value: null, error: null })
   useEffect(
     () =>
-      keepStreamOpen<T>({
-        transportStatus,
-        open,
-        onItem: (value) => setState({ source: open, value, error: null }),
-        onError: (error) =>
-          setState((previous) => ({
-            source: open,
-            value: previous.source === open ? previous.value : null,
-            error,
-          })),
-      }),
+      open === null
+        ? undefined
+        : keepStreamOpen<T>({
+            transportStatus,
+            open,
+            onItem: (value) => setState({ source: open, value, error: null }),
+            onError: (error) =>
+              setState((previous) => ({
+                source: open,
+                value: previous.source === open ? previous.value : null,
+                error,
+              })),
+          }),
     [transportStatus, open],
   )
   return state.source === open ? state : { value: null, error: null }

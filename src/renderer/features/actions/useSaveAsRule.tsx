@@ -75,9 +75,7 @@ export function useSaveAsRule(
       if (when === null) return
       const [first] = actions
       const isByLoad = when.kind === 'load' && first.kind === 'service.scale'
-      const title = isByLoad
-        ? `Scale ${first.service} between ${when.min} and ${when.max}`
-        : (ruleName ?? name)
+      const title = isByLoad ? `Autoscale ${first.service}` : (ruleName ?? name)
       // If an alert fires during a run, queue another run so that every alert is handled.
       const overlap = when.kind === 'alert' ? 'wait' : 'skip'
       add.mutate({

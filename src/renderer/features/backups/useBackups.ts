@@ -1,6 +1,6 @@
 // Loads a cluster's volumes and databases with their backups, and refreshes them every minute.
 import { queryOptions } from '@tanstack/react-query'
-import { useCallback } from 'react'
+import { useCallback, useMemo } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
@@ -26,10 +26,16 @@ export const destinationsQuery = (client: Client, connectionId: string) =>
   })
 
 /** The cluster's automation rules, or null until they have loaded. */
-export function useRules(connectionId: string): readonly AutomationState[] | null {
+export function useRules(connectionId: string | null): readonly AutomationState[] | null {
   const client = useClient()
   const { value } = useLatestStreamItem(
-    useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
+    useMemo(
+      () =>
+        connectionId === null
+          ? null
+          : (signal: AbortSignal) => client.automation.watch({ connectionId }, { signal }),
+      [client, connectionId],
+    ),
   )
   return value?.rules ?? null
 }

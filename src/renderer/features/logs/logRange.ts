@@ -20,8 +20,8 @@ export const DEFAULT_COMBINED_RANGE: LogRange = { tail: 'all', since: '15m' }
 export const allLines: LogRange = { tail: 'all', since: null }
 
 export const rangePresets: readonly { readonly label: string; readonly range: LogRange }[] = [
-  { label: 'Last 500 lines', range: DEFAULT_RANGE },
-  { label: 'Last 5,000 lines', range: { tail: 5000, since: null } },
+  { label: 'Last 500 per task', range: DEFAULT_RANGE },
+  { label: 'Last 5,000 per task', range: { tail: 5000, since: null } },
   { label: 'Last 15 min', range: DEFAULT_COMBINED_RANGE },
   { label: 'Last hour', range: { tail: 'all', since: '1h' } },
   { label: 'Last 24 h', range: { tail: 'all', since: '24h' } },
@@ -39,13 +39,13 @@ export const historySearchRanges: readonly { readonly label: string; readonly si
 export const formatHistoryRange = (since: string | null): string =>
   historySearchRanges.find((each) => each.since === since)?.label.toLowerCase() ?? ''
 
-/** For example, `Last 15 min` or `200 lines since 2h`. */
+/** For example, `Last 15 min` or `200 per task since 2h`. */
 export function rangeLabel(range: LogRange): string {
   if (range.search !== undefined) return `Matches, ${formatHistoryRange(range.since)}`
   const preset = rangePresets.find(
     ({ range: each }) => each.tail === range.tail && each.since === range.since,
   )
   if (preset !== undefined) return preset.label
-  const lines = range.tail === 'all' ? 'All lines' : `${range.tail} lines`
+  const lines = range.tail === 'all' ? 'All lines' : `${range.tail} per task`
   return range.since === null ? lines : `${lines} since ${range.since}`
 }

@@ -11,6 +11,7 @@ import { useConnections, useClusterSnapshots } from '../../api/clusterHooks.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
+import { useRules } from '../backups/useBackups.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
@@ -97,6 +98,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   const isEnabled = connectionId !== null && query !== ''
   const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
+  const rules = useRules(connectionId)
   const entries = useMemo(
     () =>
       findPaletteEntries(
@@ -104,10 +106,10 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
         (list ?? []).map((each) => each.connection),
         query,
         connectionId,
-        { secrets: objects?.secrets ?? [], configs: objects?.configs ?? [], volumes: volumes ?? [] },
+        { secrets: objects?.secrets ?? [], configs: objects?.configs ?? [], volumes: volumes ?? [], rules },
         isDesktop,
       ),
-    [states, list, query, connectionId, objects, volumes, isDesktop],
+    [states, list, query, connectionId, objects, volumes, rules, isDesktop],
   )
   useFirstSelected(query)
   return (

@@ -35,13 +35,14 @@ export type PaletteClusterState = Pick<
 >
 
 /**
- * The names of the secrets, configs and volumes in the current cluster. The cluster state does not include
+ * The names of the secrets, configs, volumes and automation rules in the current cluster. The cluster state does not include
  * these objects, so the palette loads their names separately.
  */
 export interface ExtraObjectNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
+  readonly rules?: ReadonlyArray<{ readonly id: string; readonly name: string }> | null
 }
 
 export const actionsGroup = 'Actions'

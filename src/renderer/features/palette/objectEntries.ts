@@ -88,19 +88,20 @@ export function findTaskCandidates(
 
 export function addExtraObjectEntries(
   { id, name: note }: Connection,
-  { secrets, configs, volumes }: ExtraObjectNames,
+  { secrets, configs, volumes, rules }: ExtraObjectNames,
   words: readonly string[],
   addEntry: AddEntry,
 ): void {
-  for (const [group, names, to] of [
-    ['Secrets', secrets, address.secret],
-    ['Configs', configs, address.config],
-    ['Volumes', volumes, address.volume],
+  for (const [group, items, to] of [
+    ['Secrets', toNameItems(secrets), address.secret],
+    ['Configs', toNameItems(configs), address.config],
+    ['Volumes', toNameItems(volumes), address.volume],
+    ['Automation rules', rules?.map((rule) => toSearchItem(rule.id, rule.name)) ?? [], address.rule],
   ] as const)
-    for (const { item, distance } of findMatches(toNameItems(names), words)) {
+    for (const { item, distance } of findMatches(items, words)) {
       const effect = { kind: 'open', to: to(id, item.value) } as const
       addEntry(
-        { id: `${group} ${item.value}`, group, label: item.value, note, status: null, effect },
+        { id: `${group} ${item.value}`, group, label: item.label, note, status: null, effect },
         distance,
       )
     }

@@ -165,13 +165,19 @@ describe('finds', () => {
     connection: connection({ id: 'lab', name: 'lab' }),
     problem: null,
   }
-  const others = { secrets: ['db-password'], configs: ['db.conf'], volumes: ['pgdata'] }
+  const others = {
+    secrets: ['db-password'],
+    configs: ['db.conf'],
+    volumes: ['pgdata'],
+    rules: [{ id: 'r1', name: 'Nightly report' }],
+  }
   const first = (query: string) => {
     const [entry] = findPaletteEntries([busy], [busy.connection], query, 'lab', others)
     return `${entry?.group}: ${entry?.label} @${entry?.note}`
   }
   test.each([
     ['alerts', 'Pages: Alerts @Automation · lab'],
+    ['nightly', 'Automation rules: Nightly report @lab'],
     ['alertm', 'Services: alertmanager @lab'],
     ['nodes', 'Pages: Nodes @lab'],
     ['postgres', 'Services: nodes-exporter @image postgres:16 · lab'],

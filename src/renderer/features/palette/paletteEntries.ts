@@ -30,6 +30,7 @@ const groupOrder: readonly string[] = [
   'Configs',
   'Volumes',
   'Networks',
+  'Automation rules',
   'Pages',
   settingsGroup,
   'Clusters',

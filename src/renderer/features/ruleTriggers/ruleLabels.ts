@@ -26,7 +26,7 @@ export const describeTrigger = (when: AutomationRule['when'], alerts: readonly A
     : when.kind === 'commit'
       ? 'new commits'
       : when.kind === 'load'
-        ? `${when.figure === 'cpu' ? 'CPU' : 'memory'} around ${when.target}%`
+        ? `${when.figure === 'cpu' ? 'CPU' : 'memory'} around ${when.target}%, ${when.min} to ${when.max} replicas`
         : `alert: ${alerts.find(({ id }) => id === when.rule)?.name ?? 'deleted alert rule'}`
 
 /** Whether the rule was turned off because its owner's access token has expired or was revoked, or its host was forgotten. */

@@ -67,7 +67,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
       <TextInput
         ref={input}
         className={classes.filter}
-        {...(props.placeholder === undefined ? {} : { w: 198 })}
+        {...(props.placeholder === undefined ? {} : { w: 216 })}
         aria-label="Filter"
         placeholder={props.placeholder ?? 'Filter'}
         value={props.filter}
