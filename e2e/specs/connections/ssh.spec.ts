@@ -63,7 +63,10 @@ test(
     await welcome.addFound('prod')
     await connection.expectError('ssh.hostKeyChanged')
     await expect(connection.notice).toContainText('known_hosts:1')
-    await expect(connection.notice.getByRole('button')).toHaveText(['', 'Try again', 'Copy details'])
+    await expect(connection.notice.getByRole('button')).toHaveText(['', '', 'Try again', 'Copy details'])
+    await expect(connection.notice).toContainText(
+      `ssh-keygen -R ${address} -f ${join(folder, 'known_hosts')}`,
+    )
 
     writeFileSync(join(folder, 'known_hosts'), `${address} ${hostKey(lab, 'node1')}\n`)
     await connection.notice.getByRole('button', { name: 'Try again' }).click()

@@ -242,7 +242,7 @@ function createLogin(
           'ssh.secretNeeded',
           `${hopName(hop)} requires additional input: ${formatPrompts(question)}`,
           {
-            hint: 'You will be prompted when you connect.',
+            hint: context.deps.isOneShot ? commandHint : 'You will be prompted when you connect.',
             details: { hop: context.index, isQuestion: true },
           },
         ),

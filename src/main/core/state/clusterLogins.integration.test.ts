@@ -93,5 +93,5 @@ it.each([
   ['interactive', 'ssh.secretNeeded'],
 ] as const)('does not wait for a prompt in a command with %s authentication', async (kind, code) => {
   const { use } = await add(endpointAt(await serve(), { auth: { kind } }), { isOneShot: true })
-  await expect(use()).rejects.toMatchObject({ code })
+  await expect(use()).rejects.toMatchObject({ code, hint: expect.stringContaining('ssh-add') })
 })

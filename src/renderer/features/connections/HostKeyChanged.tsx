@@ -1,7 +1,8 @@
 // Warns that a server's SSH host key has changed. There is deliberately no button to accept the new key, so
-// the user must edit known_hosts manually.
+// the user must remove the old key with the command shown.
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
+import { Fixes } from '../../ui/notice/Fixes.tsx'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
@@ -50,6 +51,7 @@ export function HostKeyChanged({ connection, error, hostKey, onRetry }: HostKeyC
           </p>
           <CommandLine commands={`ssh-keygen -lf ${getHostKeyPath(keyType)}`} label="Fingerprint command" />
           <p>{error.hint}</p>
+          <Fixes fixes={error.fixes} />
           <div className={classes.actions}>
             <Button size="xs" variant="default" onClick={onRetry}>
               Try again

@@ -3,6 +3,7 @@ import { Button, Modal, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { FormEvent } from 'react'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { Fixes } from '../../ui/notice/Fixes.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
@@ -145,6 +146,11 @@ function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
           }}
           comboboxProps={{ withinPortal: true }}
         />
+      )}
+      {link.state.state === 'failed' && link.state.error.fixes !== undefined && (
+        <div className={classes.fields}>
+          <Fixes fixes={link.state.error.fixes} />
+        </div>
       )}
       {link.state.state === 'asking' && (
         <div className={classes.fields}>

@@ -2,6 +2,7 @@
 // For a connectivity problem, the user can choose to continue anyway.
 import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup/setup.ts'
+import { Fixes } from '../../../ui/notice/Fixes.tsx'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { errorReport } from '../../../ui/notice/ErrorNotice.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
@@ -37,6 +38,7 @@ export function ManualFixRow({
       <div className={classes.details}>
         {reason !== '' && <p className={classes.explanation}>{reason}</p>}
         {error !== null && error.hint !== reason && <p className={classes.explanation}>{error.hint}</p>}
+        <Fixes fixes={error?.fixes} />
         {remedies.map(({ id, label, commands, note }) => (
           <CommandDisclosure key={id} commands={commands} note={note} subject={label}>
             <span>Manual fix: {label}</span>
