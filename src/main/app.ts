@@ -48,7 +48,11 @@ import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
 import { createSiteChecksFeature } from './features/siteChecks/index.ts'
 import { createStacksFeature, seedDemoRevisions } from './features/stacks/index.ts'
-import { createComposeProjectsFeature, prepareConversion } from './features/composeProjects/index.ts'
+import {
+  createComposeProjectsFeature,
+  prepareConversion,
+  listNodeProjects,
+} from './features/composeProjects/index.ts'
 import { createShareLocationsFeature } from './features/shareLocations/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createFilesFeature } from './features/files/index.ts'
@@ -155,6 +159,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     loginsOf: registries.loginsOf,
     profiles: storage.profiles,
     prepareReplacement: prepareConversion(core),
+    listComposeProjects: (id, signal) =>
+      listNodeProjects({ clusters, nodeHost: (...args) => core.nodeConnections.host(...args) }, id, signal),
     scaledByLoad: (id) => lateAutomation.get().scaledByLoad(id),
     freeDisk: async (id, signal) => {
       const nodes = await metrics.metrics.latestOfNodes(id, signal)

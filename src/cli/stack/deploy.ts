@@ -1,11 +1,11 @@
 // Confirms a plan, builds and applies it, and reports the result.
 import type { ActionOf } from '../../shared/actions/index.ts'
+import { formatList } from '../../main/core/actions/previewText.ts'
 import { keepsOldFiles } from '../../shared/compose/planSummary.ts'
 import { AppError } from '../../shared/errors.ts'
 import { isBeforeTurn, isPlanChanged } from '../../shared/state/deployTurn.ts'
-import type { Operation } from '../../shared/state/operation.ts'
+import { MAX_LISTED_ADDRESSES, type Operation } from '../../shared/state/operation.ts'
 import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
-import { getLinks } from '../../shared/state/legacyText.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { formatErrorAdvice } from './formatAdvice.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
@@ -29,7 +29,7 @@ interface Request {
 
 /** `planChanged` means that nothing was applied, and that a new plan needs a review. */
 type Attempt =
-  | { readonly kind: 'ended'; readonly result: Result; readonly links: string | undefined }
+  | { readonly kind: 'ended'; readonly result: Result; readonly operation: Operation }
   | { readonly kind: 'planChanged'; readonly message: string; readonly isBuilt: boolean }
 
 /** Returns the exit code, which a successful rollback of a failed deploy does not change. */
@@ -83,7 +83,7 @@ async function applyPlan(
     const printer = createProgressPrinter(session, plan, started)
     const ending = waitForDeploy(session, plan, started, printer.update)
     const result = await withStatus(session, printer.describe, ending)
-    return { kind: 'ended', result, links: getLinks(printer.getOperation()) }
+    return { kind: 'ended', result, operation: printer.getOperation() }
   } catch (error) {
     if (!(error instanceof AppError && isPlanChanged(error.toData()) && canConfirm(session))) throw error
     return { kind: 'planChanged', message: error.message, isBuilt }
@@ -93,21 +93,22 @@ async function applyPlan(
 async function showResult(
   session: Session,
   plan: StackPlan,
-  { result, links }: Attempt & { kind: 'ended' },
+  { result, operation: { links, addresses, unverified } }: Attempt & { kind: 'ended' },
   report: Report,
   { replaces }: Request,
 ): Promise<number> {
   const { options, terminal } = session
   const { stack } = plan
+  const isProject = options.verb === 'up' || options.isBrief
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {
     if (options.quiet) return 0
-    if (options.verb === 'up' && result.state === 'converged') {
+    if (isProject && result.state === 'converged') {
       const live = await findLiveRevision(session)
-      const summary = `${live ? `Revision ${live.number}` : stack} is live${links?.replace(/^Open/, ' at') ?? ''}`
-      // The first sentence only summarizes the steps, but a later one may report an unchecked site.
-      const text = [summary, ...result.detail.split('. ').slice(1)].join('. ')
-      terminal.out('', { text: toProjectNames(text, plan), color: 'green' })
+      const subject = live ? `Revision ${live.number}` : stack
+      const location = addresses ? ` at ${formatList(addresses, MAX_LISTED_ADDRESSES)}` : ''
+      const text = unverified ? `${subject} is running. ${unverified}.` : `${subject} is live${location}`
+      terminal.out('', { text: toProjectNames(text, plan), color: unverified ? 'yellow' : 'green' })
       return 0
     }
     if (links !== undefined) terminal.err(links)
@@ -117,7 +118,7 @@ async function showResult(
   }
   const outcome =
     result.state === 'timedOut' ? 'timed out' : result.state === 'stopped' ? 'was interrupted' : 'failed'
-  const detail = options.verb === 'up' ? toProjectNames(result.detail, plan) : result.detail
+  const detail = isProject ? toProjectNames(result.detail, plan) : result.detail
   terminal.err({
     text: `Error: The ${replaces ? 'rollback' : 'deploy'} of ${stack} ${outcome}. ${detail}`,
     color: 'red',

@@ -1,12 +1,9 @@
 // Removes a stack, and asks first if that loses data.
-import { parseComposeRoot } from '../../main/features/stacks/index.ts'
-import { createFolderFinder, folderSnapshotLabel } from '../../shared/compose/folderVolumes.ts'
 import { AppError } from '../../shared/errors.ts'
+import { listStackVolumes } from '../../shared/storage/stackVolumes.ts'
 import type { VolumeInventory } from '../../shared/model/data/volume.ts'
 import type { StackSource } from '../../shared/model/swarm/stack.ts'
 import { joinNames } from '../../shared/text/strings.ts'
-import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
-import { recordOf, textOf } from '../../shared/util/json.ts'
 import { formatWarnings } from './formatPlan.ts'
 import type { Session } from './session.ts'
 import { withStatus } from './withStatus.ts'
@@ -38,6 +35,7 @@ export async function down(session: Session): Promise<number> {
       })),
       ...formatWarnings({ findings: [], dataRisks: preview.dataRisks }),
     )
+    if (preview.refusal) throw AppError.fromData(preview.refusal)
     if (options.dryRun) return 0
     if (preview.dataRisks?.length && !options.yes)
       throw new AppError('data.atRisk', 'This would delete data, so nothing was changed.', {
@@ -71,39 +69,19 @@ export async function down(session: Session): Promise<number> {
   )
 }
 
-/** Docker labels a volume only when it creates it for the stack. As with Compose, external volumes and mounted folders stay. */
 async function findVolumes(session: Session, hasServices: boolean) {
   const { client, connectionId, options, startDeadline } = session
-  const { stack } = options
   let inventory: VolumeInventory | undefined
   if (options.volumes)
     for await (inventory of client.volumes.read({ connectionId }, { signal: startDeadline() }))
       if (inventory.ended) break
-  const sources = options.volumes ? await readSources(session, hasServices) : {}
-  const external = sources.current ? listExternalVolumes(sources.current) : []
-  const findFolder = createFolderFinder(stack, sources.deployed)
-  const folders: string[] = []
-  const copies = (inventory?.volumes ?? []).flatMap(({ name, on, services }) =>
-    on.flatMap(({ nodeId: node, hostname, labels }) => {
-      const isCreated = labels[STACK_LABEL] === stack
-      if (!isCreated && services.every((each) => each.stack !== stack)) return []
-      if (folderSnapshotLabel in labels) return []
-      const folder = findFolder(name, labels)
-      if (folder !== undefined) {
-        folders.push(`${name} on ${hostname} (${folder})`)
-        return []
-      }
-      return {
-        node,
-        name,
-        isOwn: isCreated && !external.includes(name) && services.every((each) => each.stack === stack),
-      }
-    }),
-  )
+  const { deployed, current } = options.volumes ? await readSources(session, hasServices) : {}
+  const copies = listStackVolumes(options.stack, inventory?.volumes ?? [], deployed, current)
+  const { own = [], folder = [], external = [], shared = [] } = Object.groupBy(copies, ({ owner }) => owner)
   return {
-    volumes: copies.flatMap(({ isOwn, ...volume }) => (isOwn ? volume : [])),
-    kept: [...new Set(copies.flatMap(({ isOwn, name }) => (isOwn ? [] : name)))],
-    folders,
+    volumes: own.map(({ nodeId: node, name }) => ({ node, name })),
+    kept: [...new Set([...external, ...shared].map(({ name }) => name))],
+    folders: folder.map((each) => `${each.name} on ${each.hostname} (${each.folder})`),
     unread: inventory?.nodes.flatMap(({ state, hostname }) => (state === 'read' ? [] : hostname)) ?? [],
   }
 }
@@ -116,16 +94,6 @@ async function readSources(
   const last = (await client.stacks.revisions(target, call)).find(({ filesUnavailable }) => !filesUnavailable)
   const deployed = last && (await client.stacks.revision({ ...target, revision: last.id }, call)).source
   return { deployed, current: hasServices ? (await client.stacks.export(target, call)).source : deployed }
-}
-
-function listExternalVolumes(source: StackSource): string[] {
-  return source.files
-    .filter(({ path }) => source.compose.includes(path))
-    .flatMap(({ text }) => Object.entries(recordOf(parseComposeRoot(text)['volumes'])))
-    .flatMap(([key, volume]) => {
-      const { external, name } = recordOf(volume)
-      return external ? textOf(name ?? recordOf(external)['name'] ?? key) : []
-    })
 }
 
 async function confirmLoss({ options, terminal }: Session, lost: readonly string[]): Promise<void> {

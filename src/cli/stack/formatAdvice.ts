@@ -16,10 +16,11 @@ const DEFAULT_HINTS: Partial<Record<ErrorCode, string>> = {
 }
 
 const OPTIONS: Record<FixOption, string> = {
+  adopt: 'To replace them, pass --adopt, and check the plan with --dry-run first. For another name, pass -p.',
   buildCredentials: 'Run docker login for the base image’s registry on this computer.',
   buildNode: 'To choose another node, pass --build-on NODE or --build-on auto.',
   domain: 'To move the domain, pass --domain SERVICE=NAME. To remove it, pass --domain SERVICE=none.',
-  email: 'Pass it with --email.',
+  email: 'To set it up, pass --email ADDRESS.',
   hostKey: 'Pass it with --host-key. For a saved cluster, enter it in Swarmdeck.',
   keepImages: 'To keep the running images, pass --resolve-image changed.',
   prune: 'To remove them, pass --prune.',

@@ -25,6 +25,7 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
       pull,
       renewCredentials,
       rebuild,
+      adopt: options.adopt || options.verb !== 'up',
       domains,
       email,
       fileChoices: options.fileChoices,
@@ -58,11 +59,11 @@ export function showPlan(session: Session, plan: StackPlan, report: Report): voi
     dataRisks: plan.dataRisks ?? [],
     outageRisks: plan.outageRisks ?? [],
   }
-  const isUp = options.verb === 'up'
+  const isProject = options.verb === 'up' || options.isBrief
   if (options.isBrief) terminal.err(...formatWarnings(withoutSeenNotes(plan, session.seenNotes)))
   if (!options.quiet || canConfirm(session))
     terminal.out(
-      ...(isUp
+      ...(isProject
         ? formatProjectPlan(plan, options.isBrief)
         : [`Stack ${plan.stack} on ${session.address}`, ...formatPlan(plan)]),
     )

@@ -101,11 +101,12 @@ test('does not roll back a first deploy, or a deploy that left nothing live', as
 })
 
 test('after Ctrl+C, only prints the command', async () => {
-  const { run } = create()
+  const { run, write } = create('deploy: { placement: { constraints: [node.role==manager] } }')
   await run('up', '1')
+  write('deploy: { update_config: { monitor: 1h } }')
   const interrupt = new AbortController()
-  const onOutput = (text: string) => void (text.includes('update in progress') && interrupt.abort())
-  const { rollback, err } = await run(`${UP} --progress plain`, 'broken', {
+  const onOutput = (text: string) => void (/^Update \S+_web: /m.test(text) && interrupt.abort())
+  const { rollback, err } = await run(`${UP} --progress plain`, '2', {
     interrupt: interrupt.signal,
     onOutput,
   })

@@ -1,4 +1,5 @@
 import { asAppError } from '../../shared/rpc/dispatch.ts'
+import { readProjectRecord } from '../../shared/compose/projectRecord.ts'
 import type { StackVerb } from '../arguments.ts'
 import { deploy } from './deploy.ts'
 import { down } from './down.ts'
@@ -84,8 +85,15 @@ async function dispatch(
 }
 
 async function rollBack(options: Options, terminal: Terminal, report: Report): Promise<number> {
-  const run = async (session: Session) => {
-    const target = await findRollbackTarget(session)
+  const run = async (opened: Session) => {
+    const { client, connectionId } = opened
+    const target = await findRollbackTarget(opened)
+    const { source } = await client.stacks.revision({
+      connectionId,
+      stack: target.stack,
+      revision: target.id,
+    })
+    const session = { ...opened, options: { ...opened.options, isBrief: readProjectRecord(source) !== null } }
     report.revision = target
     if (!options.quiet)
       terminal.out(`Rollback to revision ${target.number} by ${target.author ?? target.who}`)

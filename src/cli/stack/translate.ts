@@ -35,7 +35,7 @@ export async function translate(
     ...Object.fromEntries(chosen),
   }
   const { source, adaptations, problems } = await client.stacks.adapt(
-    { connectionId, stack: project.stack, source: project.source, choices },
+    { connectionId, stack: project.stack, source: project.source, choices, isShellEnv: true },
     { signal: session.startDeadline() },
   )
   report.choices = adaptations.filter(
@@ -44,7 +44,7 @@ export async function translate(
   const unknown = chosen.find(
     ([id, { way }]) => !adaptations.some((each) => each.id === id && each.way === way),
   )
-  const { file, problems: loaded } = loadStack(source)
+  const { problems: loaded } = loadStack(source)
   const hasErrors = loaded.some(({ severity }) => severity === 'error')
   if (unknown || hasErrors || (!options.quiet && !options.isBrief))
     terminal.err(...report.choices.map(formatChoice))
@@ -63,13 +63,7 @@ export async function translate(
     )
   assertValid(problems, terminal)
   if (hasErrors) assertValid(locateInProject(loaded, project.source, adaptations), terminal)
-  // The variables are saved in the stack's history, so pass on only those that the files use.
-  const dotEnv = source.files.find(({ path }) => path === '.env')?.text ?? ''
-  const inDotEnv = new Set([...dotEnv.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name))
-  const used = Object.entries(source.env).filter(
-    ([name]) => file?.read.variables.has(name) || inDotEnv.has(name),
-  )
-  return { ...source, env: Object.fromEntries(used) }
+  return source
 }
 
 const formatChoice = ({ id, service, title, ways, way }: Adaptation): string =>

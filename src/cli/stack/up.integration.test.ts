@@ -226,7 +226,7 @@ test('takes over a stack of another origin only with --adopt', async () => {
   expect(await project.plan()).toMatchObject({ ok: true, changes: false })
 })
 
-test('uses the short output for up, but not for deploy, rollback or --detach', async () => {
+test('uses the short output for up, but not for a stack file or --detach', async () => {
   const project = create({ 'compose.yaml': web() })
   const { name } = project
   const deploy = `deploy -c compose.yaml ${name}`
@@ -240,6 +240,17 @@ test('uses the short output for up, but not for deploy, rollback or --detach', a
   }
   project.write({ '.env': 'TAG=3' })
   expect((await project.run('up --adopt --detach')).out).toContain(`${name}: Docker accepted the changes`)
+})
+
+test('uses the short output for the rollback of a project', async () => {
+  const project = create({ 'compose.yaml': web() })
+  await project.run('up')
+  await project.run('up', { env: { TAG: '2' } })
+  const { out, err } = await project.run('rollback')
+  expect([out, err]).toEqual([
+    expect.stringMatching(/Revision 3 is live\n$/),
+    expect.stringMatching(/^✔ web updated .*\n$/),
+  ])
 })
 
 test('pins a service to the node with its data, and keeps that pin', async () => {

@@ -105,6 +105,8 @@ export const stacksContract = {
       project: runningProject.optional(),
       /** An earlier result, before and after the user edited it. The new result keeps the edits. */
       edited: z.object({ base: stackSource, source: stackSource }).optional(),
+      /** True if `source.env` has all of a shell's variables. The result then has only those that the files use. */
+      isShellEnv: z.boolean().optional(),
     }),
     z.object({
       adaptations: z.array(adaptation),
@@ -143,6 +145,8 @@ export const stacksContract = {
       keepImages: z.boolean().optional(),
       /** If true, a project's databases and brokers follow their tags too. Automatic deploys do not inherit this. */
       pull: z.boolean().optional(),
+      /** Lets a project's folder replace a stack that came from other files or another repository. */
+      adopt: z.boolean().optional(),
       /**
        * If true, a config or secret with changed content gets a new versioned name. Otherwise the plan
        * reports a conflict.

@@ -32,11 +32,13 @@ export function getStepMachine({ facts, title }: OperationStep, names: ReadonlyM
 export const getLinks = ({ links, log }: Pick<Operation, 'links' | 'log'>): string | undefined =>
   links ?? /^Open http.*/.exec(log.at(-1)?.text ?? '')?.[0]
 
-/** Whether an unfinished deploy is known to have created the service. The lists in its result are shortened. */
+/** Whether an unfinished deploy is known to have created the service. */
 export function wasCreated(
-  { outcome, detail }: Pick<StackRevision, 'outcome' | 'detail'>,
+  { outcome, detail, notCreated }: Pick<StackRevision, 'outcome' | 'detail' | 'notCreated'>,
   service: string,
 ): boolean {
+  if (notCreated !== undefined) return !notCreated.includes(service)
+  // The lists in the result are shortened.
   const readList = (label: string): string[] =>
     new RegExp(`${label}: (.+?)(?:\\. |\\.?$)`).exec(detail)?.[1]?.split(/, | and /) ?? []
   const applied = readList('Applied')

@@ -230,6 +230,10 @@ export const operation = z.object({
   log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),
   /** After a successful deploy, the log line that lists the published URLs. */
   links: z.string().optional(),
+  /** The entries of `links`, such as `http://10.20.0.12:8080 (node2)`. */
+  addresses: z.array(z.string()).optional(),
+  /** After a successful deploy, why a site could not be verified. `detail` ends with it. */
+  unverified: z.string().optional(),
   /** The services that the operation left broken, or whose sites failed the check after the last step. */
   failedServices: z.array(z.string()).optional(),
   /** The services that have no running task after a failed deploy. */
@@ -251,6 +255,7 @@ export type Operation = z.infer<typeof operation>
 export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>
   error?.details?.['cutOff'] === true
 
+export const MAX_LISTED_ADDRESSES = 6
 const MAX_EVIDENCE_LENGTH = 16_384
 
 export const joinEvidence = (sources: ReadonlyArray<Pick<Operation, 'evidence'>>): string | undefined =>

@@ -37,6 +37,7 @@ export interface StepStatus {
   readonly evidence?: string | undefined
   readonly failedServices?: string[]
   readonly downServices?: string[]
+  readonly unverified?: string | undefined
   readonly hasNodeFault?: boolean
   /** Replaces the undo, if the action planned its changes late or ended without any. */
   readonly undo?: Action | null

@@ -76,6 +76,7 @@ export async function* withSiteGuard<Status extends Pick<StepStatus, 'state' | '
         ? {
             ...status,
             detail: status.detail + unverifiedSuffix(verdict),
+            ...(verdict.isUnverified && { unverified: verdict.detail }),
             log: [verdict.detail, ...status.log],
           }
         : { ...status, ...verdict, log: [verdict.detail] }

@@ -1,5 +1,6 @@
 // Request handlers for Compose projects.
 import type { ExpiringStore } from '../images/index.ts'
+import { listNodeProjects } from './listNodeProjects.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
@@ -9,13 +10,10 @@ import { createProjectBundle, type ProjectBundle } from './projectBundle.ts'
 import { listProjects } from './listProjects.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
-import { queryNodes } from '../nodes/index.ts'
 import { describeServices, inspectProject } from './convert/inspectProject.ts'
 import { readProjectFiles } from './convert/readProjectFiles.ts'
 import { recoverVariables } from './convert/recoverVariables.ts'
 import { getProjectNode } from './projectNode.ts'
-
-const NODE_TIMEOUT_MS = 8000
 
 export interface StandaloneDeps {
   readonly clusters: ClusterReader
@@ -39,25 +37,7 @@ export function standaloneHandlers(deps: StandaloneDeps): Handlers['standalone']
     },
     projects: async ({ connectionId }, { signal }) =>
       listProjects(await clusters.engine(connectionId, signal), signal),
-    nodeProjects: async ({ connectionId }, { signal }) => {
-      const { nodes } = await clusters.get(connectionId).feed.synced(signal)
-      const scan = queryNodes(
-        {
-          nodes: [...nodes.values()].filter(({ state }) => state === 'ready'),
-          tools: { nodeHost: (nodeId, each) => nodeHost(connectionId, nodeId, each) },
-          subject: 'the projects',
-          timeoutMs: NODE_TIMEOUT_MS,
-          query: (engine, _, deadline) => listProjects(engine, deadline),
-        },
-        signal,
-      )
-      for await (const { found, ended } of scan)
-        if (ended)
-          return found.flatMap(({ node, answer }) =>
-            answer.map((each) => ({ ...each, nodeId: node.id, hostname: node.hostname })),
-          )
-      return []
-    },
+    nodeProjects: ({ connectionId }, { signal }) => listNodeProjects(deps, connectionId, signal),
     readProject: async ({ connectionId, nodeId, name }, { signal }) => {
       const state = await clusters.get(connectionId).feed.synced(signal)
       const node = getProjectNode(state, nodeId)

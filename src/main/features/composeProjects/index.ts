@@ -8,6 +8,7 @@ import type { ProjectBundle } from './projectBundle.ts'
 import type { ProjectTools } from './projectTools.ts'
 import { standaloneActions } from './actions.ts'
 
+export { listNodeProjects } from './listNodeProjects.ts'
 export { prepareConversion } from './convert/prepareConversion.ts'
 
 export function createComposeProjectsFeature(

@@ -1,6 +1,7 @@
 // Collects a Compose project's files. Swarmdeck keeps this bundle until `compose.up` uploads it to the host.
 import { join, dirname, normalize } from 'node:path/posix'
 import { AppError } from '../../../shared/errors.ts'
+import { parseComposeRoot } from '../../../shared/yaml/parseComposeRoot.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
 import { parseMount } from '../../core/compose/load/mountSpec.ts'
@@ -9,7 +10,7 @@ import type { Lookup } from '../../core/compose/load/variables.ts'
 import { contextFromFolder, readDockerfile, findBaseImages } from '../images/index.ts'
 import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
-import { parseComposeRoot, findReferencedFiles } from '../stacks/index.ts'
+import { findReferencedFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
 import { isFile } from '../../core/platform/processes.ts'
 

@@ -94,12 +94,14 @@ export class OperationList implements Listed {
       undo,
       advice,
       links,
+      addresses,
+      unverified,
       failedServices,
       downServices,
       hasNodeFault,
       version,
     }: PollStatus &
-      Pick<Operation, 'advice' | 'links' | 'version'> &
+      Pick<Operation, 'advice' | 'links' | 'addresses' | 'unverified' | 'version'> &
       Partial<Pick<StepStatus, 'steps' | 'undo' | 'downServices'>>,
     error: AppError | null = null,
   ): void {
@@ -128,7 +130,8 @@ export class OperationList implements Listed {
       ...(advice !== undefined && { advice }),
       ...(failedServices !== undefined && { failedServices }),
       ...(downServices !== undefined && { downServices }),
-      ...(links !== undefined && { links }),
+      ...(links !== undefined && { links, addresses }),
+      ...(unverified !== undefined && { unverified }),
       ...(version !== undefined && { version }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,

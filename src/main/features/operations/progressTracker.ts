@@ -1,6 +1,8 @@
 // Tracks an action that Docker has accepted until it finishes, and writes its progress to the operation list.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
+import { MAX_LISTED_ADDRESSES } from '../../../shared/state/operation.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
@@ -9,7 +11,7 @@ import type { PollStatus } from '../../core/actions/progressPoller.ts'
 import { pollProgress, type PolledPlan } from '../../core/actions/pollProgress.ts'
 import { withSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { OperationList } from './operationList.ts'
-import { describePublishedUrls } from './publishedUrls.ts'
+import { listPublishedUrls } from './publishedUrls.ts'
 import { hasSameTarget, isInStack } from './supersede.ts'
 
 /** How long Docker's response may lag behind the change that it confirms. */
@@ -159,11 +161,15 @@ export class ProgressTracker {
   ): void {
     const { clusters } = this.#deps
     // Omit the URLs in the demo, because its node addresses are not real.
-    const urls =
+    const addresses =
       status.state === 'converged' && !clusters.connection(connectionId).demo
-        ? describePublishedUrls(this.#list.get(id), clusters.get(connectionId).feed.state)
-        : null
-    this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls], links: urls })
+        ? listPublishedUrls(this.#list.get(id), clusters.get(connectionId).feed.state)
+        : []
+    const links = `Open ${formatList(addresses, MAX_LISTED_ADDRESSES)}`
+    this.#list.update(
+      id,
+      addresses.length === 0 ? status : { ...status, log: [...status.log, links], links, addresses },
+    )
   }
 
   /**

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { describePublishedUrls } from './publishedUrls.ts'
+import { listPublishedUrls } from './publishedUrls.ts'
 
 const port = (published: number) => ({ published, target: 80, protocol: 'tcp', mode: 'ingress' }) as const
 const nodes = [
@@ -20,25 +20,26 @@ const deploy = {
 
 it('lists every port of a stack except database ports, and avoids nodes without the routing mesh', () => {
   const state = sampleState({ nodes, services })
-  expect(describePublishedUrls(deploy, state)).toBe(
-    'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',
-  )
+  expect(listPublishedUrls(deploy, state)).toEqual([
+    'http://10.0.0.1:8080 (shop_web, node1)',
+    'http://10.0.0.1:8081 (shop_api, node1)',
+  ])
   const lacking = { ...state, pressures: [{ kind: 'noMesh', id: 'a' }] as const }
-  expect(describePublishedUrls(deploy, lacking)).toContain('http://10.0.0.2:8080')
+  expect(listPublishedUrls(deploy, lacking)[0]).toContain('http://10.0.0.2:8080')
 })
 
-it('returns null for a service without ports, and for actions other than deploys', () => {
+it('lists nothing for a service without ports, and for actions other than deploys', () => {
   const state = sampleState({ nodes, services })
   const target = { kind: 'service', id: 's3', name: 'db' } as const
   expect(
-    describePublishedUrls(
+    listPublishedUrls(
       { action: { kind: 'service.edit', service: 'db', changes: [], withRegistryAuth: false }, target },
       state,
     ),
-  ).toBeNull()
+  ).toEqual([])
   expect(
-    describePublishedUrls({ ...deploy, action: { kind: 'stack.remove', stack: 'shop', volumes: [] } }, state),
-  ).toBeNull()
+    listPublishedUrls({ ...deploy, action: { kind: 'stack.remove', stack: 'shop', volumes: [] } }, state),
+  ).toEqual([])
 })
 
 it('omits a route that Traefik ignores', () => {
@@ -53,10 +54,10 @@ it('omits a route that Traefik ignores', () => {
       ports: [port(8000)],
       networks: ['proxy'],
     })
-    return describePublishedUrls(deploy, sampleState({ nodes, services: [web, traefik] }))
+    return listPublishedUrls(deploy, sampleState({ nodes, services: [web, traefik] }))
   }
-  expect(describeWith({})).toBeNull()
-  expect(describeWith({ 'traefik.http.services.web.loadbalancer.server.port': '80' })).toBe(
-    'Open http://shop.test:8000',
-  )
+  expect(describeWith({})).toEqual([])
+  expect(describeWith({ 'traefik.http.services.web.loadbalancer.server.port': '80' })).toEqual([
+    'http://shop.test:8000',
+  ])
 })

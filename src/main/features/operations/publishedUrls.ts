@@ -1,8 +1,7 @@
-// Builds the last log line of a deploy, which lists the URLs at which the deployed services can be reached.
+// Lists the URLs at which the deployed services can be reached.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
-import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
@@ -15,14 +14,13 @@ const DEPLOY_ACTIONS: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'stack.deployNewest',
   'stack.restore',
 ])
-const MAX_URLS = 6
 
-/** Returns text such as `Open http://10.20.0.12:8080 (node2)`, or null if there is no URL. */
-export function describePublishedUrls(
+/** Returns entries such as `http://10.20.0.12:8080 (node2)`. */
+export function listPublishedUrls(
   { action, target }: Pick<Operation, 'action' | 'target'>,
   state: ClusterState,
-): string | null {
-  if (!DEPLOY_ACTIONS.has(action.kind)) return null
+): string[] {
+  if (!DEPLOY_ACTIONS.has(action.kind)) return []
   const deployed = [...state.services.values()].filter(({ id, name, stack }) =>
     target.kind === 'stack' ? stack === target.name : id === target.id || name === target.name,
   )
@@ -42,6 +40,5 @@ export function describePublishedUrls(
         : `${address.url} (${deployed.length === 1 ? '' : `${name}, `}${address.node})`
     })
   })
-  const urls = [...findRouteUrls(deployed, state), ...portUrls]
-  return urls.length === 0 ? null : `Open ${formatList(urls, MAX_URLS)}`
+  return [...findRouteUrls(deployed, state), ...portUrls]
 }

@@ -30,6 +30,7 @@ export function findEligibleNodes(name: string, spec: Json, nodes: readonly Swar
 export function findUnschedulable(
   services: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
   nodes: readonly SwarmNode[],
+  subject = 'No node can',
 ): PlanFinding[] {
   return services.flatMap(({ name, spec }) => {
     const service = toPlaceable(name, spec)
@@ -39,7 +40,7 @@ export function findUnschedulable(
       {
         severity: 'warning' as const,
         code: 'plan.noNodeFits',
-        message: `No node can run ${name}: ${formatPlacementFailures(rejections)}.`,
+        message: `${subject} run ${name}: ${formatPlacementFailures(rejections)}.`,
         hint: hintOf(rejections, service.constraints),
         item: name,
         place: null,

@@ -1,5 +1,6 @@
 // Imports stack files from a folder or from Git, and adapts them for Swarm.
 import type { Handlers } from '../../../shared/contract/index.ts'
+import { loadStack } from '../../core/compose/loadStack.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { readRepository } from './files/readRepository.ts'
@@ -23,7 +24,10 @@ export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'editService'
 export function stackFileHandlers(clusters: Clusters, stacks: StackTools): StackFileHandlers {
   const { git } = stacks
   return {
-    adapt: async ({ connectionId, source, stack, choices, project, edited }, { caller, signal }) => {
+    adapt: async (
+      { connectionId, source, stack, choices, project, edited, isShellEnv },
+      { caller, signal },
+    ) => {
       const { info, nodes } = await clusters.get(connectionId).feed.synced(signal)
       await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
       const [last, ...earlier] = stacks.revisions.list(info?.swarmId ?? '', stack)
@@ -50,6 +54,7 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
           .map((id) => [id, { way: 'in' }]),
       )
       const result = translateProject(source, { ...options, choices: { ...stored, ...named, ...choices } })
+      if (isShellEnv) return { ...result, source: withUsedVariables(result.source) }
       if (edited === undefined) return result
 
       const { source: merged } = await mergeStackFiles(
@@ -66,6 +71,19 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       compose === undefined ? readStackFolder(path, signal) : readComposeFiles(path, compose, signal),
     readGit: async (location, { signal }) => (await readRepository(location, git, signal)).source,
   }
+}
+
+/** The variables are saved in the stack's history. */
+function withUsedVariables(source: StackSource): StackSource {
+  const { file } = loadStack(source)
+  // Invalid files are not deployed, and their errors need the variables.
+  if (!file) return source
+  const dotEnv = source.files.find(({ path }) => path === '.env')?.text ?? ''
+  const inDotEnv = new Set([...dotEnv.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name))
+  const used = Object.entries(source.env).filter(
+    ([name]) => file.read.variables.has(name) || inDotEnv.has(name),
+  )
+  return { ...source, env: Object.fromEntries(used) }
 }
 
 /**

@@ -1,5 +1,6 @@
 // Sets up the stacks feature, which imports Compose files, plans and runs deploys, and stores revisions.
 import type { ActionTools } from '../../core/actions/actionTools.ts'
+import type { ListComposeProjects } from './plan/checkOrigin.ts'
 import type { Core } from '../../core/core.ts'
 import { createPinStore, type ShareProfiles } from '../storage/index.ts'
 import { imageUses } from '../../core/store/imageUsageStore.ts'
@@ -48,7 +49,7 @@ export { seedDemoRevisions } from './revisions/demoRevisions.ts'
 export { syncStacks }
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 export { deployPlan } from './deploy/deployStack.ts'
-export { findReferencedFiles, parseComposeRoot } from './files/referencedFiles.ts'
+export { findReferencedFiles } from './files/referencedFiles.ts'
 export type { DesiredService } from './plan/pendingPlans.ts'
 export type { PrepareReplacement }
 export { toAddressPool } from './plan/planNetworks.ts'
@@ -77,6 +78,7 @@ interface StacksFeatureDeps {
   readonly scaledByLoad: StackTools['scaledByLoad']
   readonly freeDisk: StackTools['freeDisk']
   readonly prepareReplacement: PrepareReplacement
+  readonly listComposeProjects: ListComposeProjects
 }
 
 const READ_TIMEOUT_MS = 30_000
@@ -84,7 +86,7 @@ const MAINTENANCE_INTERVAL_MS = 10 * 60_000
 
 export function createStacksFeature(
   { deps, store, clusters, nodeConnections, work, isIsolatedDemo }: Core,
-  { loginsOf, profiles, scaledByLoad, freeDisk, prepareReplacement }: StacksFeatureDeps,
+  { loginsOf, profiles, scaledByLoad, freeDisk, prepareReplacement, listComposeProjects }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
     env: deps.env,
@@ -239,6 +241,7 @@ export function createStacksFeature(
           branches,
           library,
           prepareReplacement,
+          listComposeProjects,
         }),
       },
       templates: templatesHandlers(library, catalogs, isIsolatedDemo),

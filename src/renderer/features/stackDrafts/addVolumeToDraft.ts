@@ -1,8 +1,7 @@
 // Adds a volume to a stack's draft when the user opens the stack editor from the Storage page.
 import type { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
-import { plainOf } from '../../../shared/yaml/yamlNodes.ts'
-import { YamlFile } from '../../../shared/yaml/yamlFile.ts'
+import { parseComposeRoot } from '../../../shared/yaml/parseComposeRoot.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -73,7 +72,7 @@ export async function draftWithVolume(
 
 const listTargets = (source: StackSource, service: string): string[] =>
   source.compose.flatMap((path) => {
-    const root = plainOf(new YamlFile(path, findSourceFile(source, path)?.text ?? '').root)
+    const root = parseComposeRoot(findSourceFile(source, path)?.text ?? '')
     return listOf(getPath(root, 'services', service, 'volumes')).map((mount) =>
       cleanPath(
         typeof mount === 'string'

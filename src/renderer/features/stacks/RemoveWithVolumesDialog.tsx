@@ -3,11 +3,11 @@
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import { listStackVolumes, type StackVolume } from '../../../shared/storage/stackVolumes.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPreviews.ts'
-import { createFolderFinder } from '../../../shared/compose/folderVolumes.ts'
 import type { Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -31,8 +31,7 @@ interface VolumeOption {
   readonly node: string
   readonly hostname: string
   readonly name: string
-  readonly isOlder: boolean
-  readonly labels: Readonly<Record<string, string>>
+  readonly description: string | undefined
 }
 
 export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWithVolumesDialogProps) {
@@ -43,6 +42,7 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
   const cluster = useLiveCluster(connectionId)
   const service = cluster?.get().services.find(({ name }) => name === nameOf(removal))
   const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
+  const source = useDeployedSource(connectionId, nameOf(removal))
   // Volumes that belong to a preview environment are always removed, so they are not offered as options.
   const volumeOptions = useMemo(() => {
     const { services = [], networks = [] } = cluster?.get() ?? {}
@@ -50,10 +50,10 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
       removal.kind === 'app.remove'
         ? services.filter(({ name }) => name === removal.app)
         : [...services, ...networks].filter(({ stack }) => stack === removal.stack)
-    return volumesOf(inventory, removal, members).filter(
+    return volumesOf(inventory?.volumes ?? [], removal, members, source).filter(
       ({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name),
     )
-  }, [cluster, inventory, removal, isPreview])
+  }, [cluster, inventory, removal, isPreview, source])
   const actions = useMemo<readonly [RemoveAction]>(
     () => [
       {
@@ -65,24 +65,17 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
     ],
     [removal, volumeOptions, selectedKeys],
   )
-  const source = useDeployedSource(connectionId, nameOf(removal))
-  const findFolder = useMemo(() => createFolderFinder(nameOf(removal), source), [removal, source])
-  const describe = ({ name, labels, isOlder }: Omit<VolumeOption, 'key' | 'hostname'>) => {
-    const folder = findFolder(name, labels)
-    if (folder !== undefined) return `Holds the mounted folder ${folder}`
-    return isOlder ? `Existed before ${nameOf(removal)} was deployed` : undefined
-  }
   const failedNodes = inventory?.nodes.filter((node) => node.state === 'failed') ?? []
   return (
     <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(removal)}`} hasField={false}>
       {volumeOptions.length > 0 && (
         <fieldset className={classes.volumes}>
           <legend>Also remove these volumes and their data</legend>
-          {volumeOptions.map(({ key, hostname, name, ...option }) => (
+          {volumeOptions.map(({ key, hostname, name, description }) => (
             <Checkbox
               key={key}
               label={`${name} on ${hostname}`}
-              description={describe({ name, ...option })}
+              description={description}
               checked={selectedKeys.includes(key)}
               onChange={(event) => {
                 const { checked } = event.currentTarget
@@ -112,29 +105,35 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
 const nameOf = (action: RemoveAction): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
 /** A volume belongs to an app if it is mounted only by the app's service or its canary (`<app>-next`). */
-function belongsToTarget({ stack, services }: Volume, action: RemoveAction): boolean {
-  if (action.kind === 'stack.remove') return stack === action.stack
-  const { app } = action
-  return services.length > 0 && services.every(({ name }) => name === app || name === `${app}-next`)
-}
+const listAppVolumes = (app: string, volumes: readonly Volume[]): StackVolume[] =>
+  volumes
+    .filter(
+      ({ services }) =>
+        services.length > 0 && services.every(({ name }) => [app, `${app}-next`].includes(name)),
+    )
+    .flatMap(({ name, on }) => on.map((copy) => ({ ...copy, name, owner: 'own' })))
 
 function volumesOf(
-  inventory: VolumeInventory | null,
+  volumes: readonly Volume[],
   action: RemoveAction,
   members: ReadonlyArray<{ readonly createdAt: string }>,
+  source: StackSource | undefined,
 ): readonly VolumeOption[] {
-  const targetVolumes = inventory?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
-  return targetVolumes.flatMap(({ name, on }) =>
-    on.flatMap((volume) => {
-      const { nodeId, hostname, labels } = volume
-      const isOlder = isOlderVolume(volume, members)
-      // Docker labels a volume only when it creates it.
-      const isNew =
-        isOlder === false && (action.kind === 'app.remove' || labels[STACK_LABEL] === action.stack)
-      if (action.volumes?.length === 0 && !isNew) return []
-      return { key: `${nodeId} ${name}`, node: nodeId, hostname, name, labels, isOlder: isOlder === true }
-    }),
-  )
+  const target = nameOf(action)
+  const copies =
+    action.kind === 'app.remove' ? listAppVolumes(target, volumes) : listStackVolumes(target, volumes, source)
+  return copies.flatMap((copy) => {
+    const { nodeId, hostname, name, owner, folder } = copy
+    const isOlder = isOlderVolume(copy, members)
+    const isNew = isOlder === false && owner !== 'external'
+    if (owner === 'shared' || (action.volumes?.length === 0 && !isNew)) return []
+    const description = [
+      folder && `Holds the mounted folder ${folder}`,
+      isOlder && `Existed before ${target} was deployed`,
+      owner === 'external' && 'External',
+    ].find((each) => typeof each === 'string')
+    return { key: `${nodeId} ${name}`, node: nodeId, hostname, name, description }
+  })
 }
 
 /** Returns the volumes that the nodes have reported so far, or null if no response has arrived. */

@@ -19,6 +19,7 @@ const REGISTRIES = { label: 'Add registry credentials', to: address.settings }
 
 /** `where` names the control, for a page that cannot set the option itself. */
 const OPTIONS: Record<FixOption, { readonly label: string } & ({ to: string } | { where: string })> = {
+  adopt: { label: 'Plan the replacement', where: 'To replace them, plan again.' },
   buildCredentials: REGISTRIES,
   buildNode: {
     label: 'Change the build node',

@@ -485,6 +485,8 @@ export const stackRevision = z.object({
   who: z.string(),
   /** A token's name, `user@computer`, a pipeline or a rule. Only backups of older releases lack it. */
   author: z.string().optional(),
+  /** The new services that the deploy did not create. Set once it has failed or was stopped. */
+  notCreated: z.array(z.string()).optional(),
   /** The commit of the files, or of the pipeline that deployed them. */
   commit: z.string().optional(),
   ...stackCode.pick({ subject: true, isDirty: true, isUnverified: true }).partial().shape,

@@ -1,6 +1,7 @@
 // Clones a repository and detects the app in its latest commit.
 import { dirname, join } from 'node:path'
 import { isRecord } from '../../../../shared/util/json.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import type { AppPlan, AppSource, AppOverrides, RepositoryCommit } from '../../../../shared/model/apps/app.ts'
 import {
   applyIgnoreFile,
@@ -18,7 +19,6 @@ import { withClone } from '../../../core/git/cloneRepository.ts'
 import { readLinkedText, type GitIndex } from '../../../core/git/gitIndex.ts'
 import { getHeadCommit } from '../../../core/git/queryGit.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
-import { parseComposeRoot } from '../../stacks/index.ts'
 import { detectApp } from './detectApp.ts'
 import { envExampleFiles, subfolderOf, type AppFolder } from '../detectors/detectorHelpers.ts'
 

@@ -33,7 +33,7 @@ export interface DeployRun extends DeployProgress {
   readonly pending: PendingPlan
   readonly tools: Pick<ActionTools, 'logins' | 'nodeHost' | 'createMountFolder'> &
     Partial<Pick<ActionTools, 'caller' | 'guardSites'>>
-  readonly callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onCredentialsChange'>>
+  readonly callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onCredentialsChange' | 'onService'>>
   readonly order: ReturnType<typeof orderSteps>
   /** Receives the IDs of new secrets and configs. */
   readonly ids: Record<keyof ObjectIds, Record<string, string>>

@@ -52,8 +52,13 @@ export async function* withPruning(
     const guard = await run.tools.guardSites?.({ services, neverRollBack: true }, stop)
     const summary = { done: () => status.detail, describeState: () => requests.summarize() }
     for await (const next of withSiteGuard(runSteps(removals, summary, tools, stop), guard, stop)) {
-      const detail = [...new Set(next.detail.split('. '))].join('. ')
-      yield { ...status, ...next, detail, steps: [...status.steps, ...next.steps] }
+      const notes = [...new Set([status.unverified, next.unverified])].filter(Boolean)
+      const isRepeated = next.unverified !== undefined && next.unverified === status.unverified
+      const result = {
+        detail: isRepeated ? status.detail : next.detail,
+        unverified: notes.join('. ') || undefined,
+      }
+      yield { ...status, ...next, ...result, steps: [...status.steps, ...next.steps] }
     }
   }
 }

@@ -48,6 +48,8 @@ export interface DeployRecorder {
    * or was rolled back.
    */
   readonly onCredentialsChange: (id: string, credentials: string) => void
+  /** Call this for each service that Docker accepts. */
+  readonly onService: (name: string) => void
 }
 
 export async function recordDeploy(
@@ -90,6 +92,8 @@ export async function recordDeploy(
   const onCredentialsChange: DeployRecorder['onCredentialsChange'] = (id, credentials) => {
     fingerprints[id] = createFingerprint(credentials)
   }
+  const notCreated = new Set(pending.services.flatMap(({ name, live: current }) => (current ? [] : name)))
+  const onService = (name: string) => void notCreated.delete(name)
   const saveFingerprintsTo =
     (revisionId: string): DeployRecorder['withFingerprints'] =>
     (updates) =>
@@ -124,6 +128,7 @@ export async function recordDeploy(
       version: versionOf(newest.revision),
       onObject,
       onCredentialsChange,
+      onService,
     }
   }
   // A pipeline's commit is not the code that its rollback deploys.
@@ -135,11 +140,20 @@ export async function recordDeploy(
     undo: undoOf(),
     version: versionOf(revision),
     withFingerprints: saveFingerprintsTo(revision.id),
-    onEnd: (end, detail) => settleRevision(stacks, plan.connectionId, revision, end, detail),
+    onEnd: (end, detail) =>
+      settleRevision(
+        stacks,
+        plan.connectionId,
+        revision,
+        end,
+        detail,
+        end === 'converged' ? undefined : [...notCreated],
+      ),
     saveLog: (lines) => stacks.revisions.saveLog(revision.id, lines),
     isStuck: (current) => isDeployStuck({ revision, document }, current, Date.now()),
     onObject,
     onCredentialsChange,
+    onService,
   }
 
   function undoOf(): Action | null {
@@ -241,8 +255,9 @@ export function settleRevision(
   { id, stack }: StackRevision,
   state: OperationState,
   detail: string,
+  notCreated?: readonly string[],
 ): void {
-  revisions.settle(id, outcomeOf(state), detail)
+  revisions.settle(id, outcomeOf(state), detail, notCreated)
   void history.publish(connectionId, stack)
 }
 

@@ -67,6 +67,7 @@ export function applyServiceStep(run: DeployRun, desired: DesiredService): Step 
       const sent = yield* recreateNetworks(networks, send, recreate, stop)
       if (sent === null) return stoppedBeforeResponse
       const { id, warnings } = sent.value
+      callbacks.onService?.(name)
       // The service can reuse its stored credentials if the image's registry has not changed.
       const keepsCurrentCredentials = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
       if (credentials !== null || !keepsCurrentCredentials)

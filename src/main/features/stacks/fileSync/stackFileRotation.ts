@@ -1,6 +1,7 @@
 // Points a stack's saved files at the new version of a rotated secret or config, or at a share's new location.
 import { isMap, stringify, type YAMLMap } from 'yaml'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { getPath } from '../../../../shared/util/json.ts'
 import type { StackFileRelocation, StackFileRotation } from '../../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
@@ -9,7 +10,6 @@ import { hasKey, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
-import { parseComposeRoot } from '../files/referencedFiles.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import {
   assertDeployed,

@@ -1,6 +1,7 @@
 // Prepares a project's translated files for a merge, so that what the translation wrote never counts as an edit.
 import { isScalar, isSeq, type YAMLMap } from 'yaml'
 import { PROJECT_KEY, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf, stableStringify } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
@@ -19,7 +20,6 @@ import { formatProject } from '../../../core/compose/resolve/formatProject.ts'
 import { ProjectFiles } from '../../../core/compose/resolve/projectReader.ts'
 import { resolveProject } from '../../../core/compose/resolve/resolveProject.ts'
 import { digestComposeFiles } from './readRepository.ts'
-import { parseComposeRoot } from './referencedFiles.ts'
 
 interface Sides {
   /** The deployed files, without the names of built images and without pins. */

@@ -7,6 +7,7 @@ import type {
   StackFile,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
@@ -21,7 +22,6 @@ import type { ResolveConflict, Side } from './mergeEntries.ts'
 import { mergeEnvFile } from './mergeEnvFile.ts'
 import { mergeLines } from './mergeLines.ts'
 import { mergeYaml } from './mergeYaml.ts'
-import { parseComposeRoot } from './referencedFiles.ts'
 
 export interface MergeOptions {
   /** Unresolved conflicts keep the edit that was made in Swarmdeck. */

@@ -1,5 +1,6 @@
 // Reads the files that a project's resolved document refers to.
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { recordOf } from '../../../../shared/util/json.ts'
 import { plainOf } from '../../../../shared/yaml/yamlNodes.ts'
@@ -8,7 +9,7 @@ import { folderOf, relativeToRoot, resolveInFolder } from '../../../core/compose
 import { ProjectFiles } from '../../../core/compose/resolve/projectReader.ts'
 import { resolveProject } from '../../../core/compose/resolve/resolveProject.ts'
 import { expandPath } from '../../../core/compose/resolve/scope.ts'
-import { findBuildFiles, findProxyConfigs, findReferences, parseComposeRoot } from './referencedFiles.ts'
+import { findBuildFiles, findProxyConfigs, findReferences } from './referencedFiles.ts'
 import type { StackFileReader } from './stackFileReader.ts'
 
 /** Only YAML files are accepted as Compose files, so that an import cannot be pointed at an arbitrary file. */

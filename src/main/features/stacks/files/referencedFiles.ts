@@ -1,7 +1,7 @@
 // Finds the files that a Compose file references, so that an import can include them.
 import { posix } from 'node:path'
-import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { listDockerfileNames, readDockerfileStages } from '../../../core/compose/dockerfileStages.ts'
 import { listProxyConfigSources } from '../../../core/compose/proxyConfig.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
@@ -96,17 +96,6 @@ const listBuilds = (root: Record<string, unknown>, expand: Expand) =>
     const dockerfile = textOf(build['dockerfile']) || 'Dockerfile'
     return { dockerfile, target: expand(textOf(build['target'])), toPaths }
   })
-
-/** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */
-export function parseComposeRoot(text: string): Record<string, unknown> {
-  try {
-    const { document } = parseYamlDocument(text.replace(/\r(?!\n)/g, '\n'), { typed: true })
-    const value: unknown = document.toJS({ maxAliasCount: 10_000 })
-    return isRecord(value) ? value : {}
-  } catch {
-    return {}
-  }
-}
 
 const toArray = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]

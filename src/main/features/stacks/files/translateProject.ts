@@ -1,6 +1,7 @@
 // Translates a Compose project into stack files, and translates its later versions with the same choices.
 import { isScalar, type YAMLMap } from 'yaml'
 import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
+import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
@@ -13,7 +14,6 @@ import { withoutBuildNames } from '../build/nameBuilds.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
 import { digestComposeFiles, type GitSource } from './readRepository.ts'
-import { parseComposeRoot } from './referencedFiles.ts'
 import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 
 export function translateProject(source: StackSource, options: AdaptOptions): AdaptResult {

@@ -1,5 +1,6 @@
 // Handlers for stack plans and revision history.
 import { isBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { assertNotRunningWithCompose, assertOwnStack, type ListComposeProjects } from './checkOrigin.ts'
 import type { Handlers } from '../../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { mayCreateHostFolders } from '../../../core/actions/newHostFolder.ts'
@@ -54,6 +55,7 @@ interface PlanHandlerDeps {
   readonly branches: BranchChanges
   readonly library: TemplateLibrary
   readonly prepareReplacement: PrepareReplacement
+  readonly listComposeProjects: ListComposeProjects
 }
 
 export type StackPlanHandlers = Pick<
@@ -90,6 +92,7 @@ export function stackPlanHandlers({
   branches,
   library,
   prepareReplacement,
+  listComposeProjects,
 }: PlanHandlerDeps): StackPlanHandlers {
   /** Includes the revisions whose files are unavailable. */
   const readAllRevisions = async (
@@ -159,7 +162,9 @@ export function stackPlanHandlers({
           const mayReadFolder = role === undefined || (role === 'admin' && allowed === null && scope === null)
           const replacement =
             request.replacedProject && (await prepareReplacement(request, request.replacedProject, signal))
-          return planSource(
+          if (!replacement && !isPrepared)
+            await assertNotRunningWithCompose(request, context.state, listComposeProjects, signal)
+          const pending = await planSource(
             context,
             {
               ...request,
@@ -176,6 +181,9 @@ export function stackPlanHandlers({
             },
             signal,
           )
+          // The plan has read the swarm's history.
+          assertOwnStack(request, context.state, stacks.revisions.listAll(pending.swarmId, request.stack)[0])
+          return pending
         },
         call.signal,
         request.unreviewed,

@@ -30,13 +30,15 @@ export function mergeHistories(
     const { revision } = each
     const record = shared[positions.get(revision.id) ?? -1]?.revision
     number = Math.max(number + 1, revision.number, record?.number ?? 0)
-    const { outcome, detail } = (each.isImported ? record : undefined) ?? revision
+    const { outcome, detail, notCreated } = (each.isImported ? record : undefined) ?? revision
     const isShared = each.isShared === true || record !== undefined
     const isSame =
       number === revision.number &&
       outcome === revision.outcome &&
       detail === revision.detail &&
       isShared === (each.isShared === true)
-    return isSame ? each : { ...each, isShared, revision: { ...revision, number, outcome, detail } }
+    return isSame
+      ? each
+      : { ...each, isShared, revision: { ...revision, number, outcome, detail, notCreated } }
   })
 }

@@ -47,7 +47,7 @@ export type RevisionDocument = z.infer<typeof revisionDocument>
 /** `program` identifies the Swarmdeck process that ran the deploy. Older releases did not record it. */
 const storedDocument = revisionDocument.extend({
   program: z.string().default(''),
-  ...stackRevision.pick({ author: true, commit: true, filesUnavailable: true }).shape,
+  ...stackRevision.pick({ author: true, commit: true, filesUnavailable: true, notCreated: true }).shape,
   isImported: z.boolean().optional(),
   isShared: z.boolean().optional(),
   /** Outside of `revisionDocument`, so that it is never shared, exported or copied by an edit. */
@@ -90,7 +90,7 @@ export interface RevisionTable {
    * @returns the IDs of old revisions that were deleted to make room, or null if nothing changed
    */
   merge(swarmId: string, stack: string, shared: readonly StoredRevision[]): string[] | null
-  settle(id: string, outcome: Outcome, detail: string): void
+  settle(id: string, outcome: Outcome, detail: string, notCreated?: readonly string[]): void
   saveLog(id: string, lines: readonly BuildLine[]): void
   readLog(id: string): BuildLine[] | undefined
   /** Deletes all revisions of a swarm, and returns their IDs. */
@@ -130,7 +130,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
   const currentProcess = createInstanceId()
   const parseRow = (input: unknown): StoredRevision => {
     const { document: text, ...rest } = row.parse(input)
-    const { program, author, commit, filesUnavailable, isImported, isShared, log, ...stored } =
+    const { program, author, commit, filesUnavailable, notCreated, isImported, isShared, log, ...stored } =
       storedDocument.parse(JSON.parse(text))
     const { created, updated, removed, source } = stored
     const isInterrupted =
@@ -151,6 +151,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       ...(source.git && { commit: source.git.commit }),
       ...(log !== undefined && { hasLog: true }),
       filesUnavailable,
+      notCreated,
     }
     return { revision: stackRevision.parse(revision), document: stored, isImported, isShared }
   }
@@ -208,8 +209,8 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       }),
     adopt: (swarmId, { revision, document }) =>
       withStoreErrors('save the revision', () => {
-        const { id, stack, number, at, who, via, outcome, detail, author, commit } = revision
-        const text = JSON.stringify({ ...document, author, commit })
+        const { id, stack, number, at, who, via, outcome, detail, author, commit, notCreated } = revision
+        const text = JSON.stringify({ ...document, author, commit, notCreated })
         if (
           database.prepare('UPDATE stack_revisions SET document = ? WHERE id = ?').run(text, id).changes > 0
         )
@@ -236,6 +237,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
               author,
               commit,
               filesUnavailable,
+              notCreated: revision.notCreated,
               isImported,
               isShared,
             })
@@ -243,7 +245,8 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
               .prepare(
                 `INSERT INTO stack_revisions (swarm_id, ${columns}) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
                  ON CONFLICT (id) DO UPDATE SET number = excluded.number, outcome = excluded.outcome,
-                 detail = excluded.detail, document = json_set(document, '$.isShared', excluded.document -> '$.isShared')`,
+                 detail = excluded.detail, document = json_patch(json_set(document, '$.isShared', excluded.document -> '$.isShared'),
+                   json_object('notCreated', excluded.document -> '$.notCreated'))`,
               )
               .run(swarmId, id, stack, number, at, who, via, outcome, detail, text)
           }
@@ -271,11 +274,13 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
           .get(id)?.['log']
         return typeof text === 'string' ? z.array(buildLine).parse(JSON.parse(text)) : undefined
       }),
-    settle: (id, outcome, detail) =>
+    settle: (id, outcome, detail, notCreated) =>
       withStoreErrors('save the revision', () => {
         database
-          .prepare('UPDATE stack_revisions SET outcome = ?, detail = ? WHERE id = ?')
-          .run(outcome, detail, id)
+          .prepare(
+            'UPDATE stack_revisions SET outcome = ?, detail = ?, document = json_patch(document, ?) WHERE id = ?',
+          )
+          .run(outcome, detail, JSON.stringify({ notCreated }), id)
       }),
   }
 }

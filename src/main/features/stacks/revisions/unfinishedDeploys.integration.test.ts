@@ -106,11 +106,19 @@ test.each(['nginx:1', 'nginx:broken'])('a created service with %s may be removed
 })
 
 test('a service of a detached deploy may be removed', async () => {
-  const { other, status, removeService } = await start()
+  const { engine, other, status, removeService } = await start()
   other.write({
     'stack.yml': JSON.stringify({ services: { db: { image: 'nginx' }, web: { image: 'nginx' } } }),
   })
   expect(await other.run('deploy -c stack.yml --detach shop')).toMatchObject({ code: 0 })
+  // The result's wording must not matter.
+  for (const record of await listInternalConfigs(engine, [RECORD_PREFIX], signal))
+    await relabelInternalConfig(
+      engine,
+      record,
+      { ...record.labels, ...withLabelPrefix({ detail: '' }) },
+      signal,
+    )
   await removeService('shop_web')
   expect(await status()).toMatchObject({ code: 0 })
 })

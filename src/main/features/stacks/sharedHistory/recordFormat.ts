@@ -55,14 +55,30 @@ const recordLabels = z.object({
     .catch('')
     .transform((text) => toPlainLine(text, MAX_DETAIL_CHARS)),
   commit: z.hex().max(64).optional().catch(undefined),
+  notCreated: z
+    .string()
+    .transform((names) => names.split(',').filter(Boolean))
+    .optional(),
 })
 export type RecordLabels = z.infer<typeof recordLabels>
 
 export function toLabels(revision: StackRevision): Record<string, string> {
-  const { id, stack, number, at, via, outcome, commit } = revision
+  const { id, stack, number, at, via, outcome, commit, notCreated } = revision
   const author = toPlainLine(revision.author ?? revision.who)
   const detail = toPlainLine(revision.detail, MAX_DETAIL_CHARS)
-  return withLabelPrefix({ format: FORMAT, id, stack, number, at, author, via, outcome, detail, commit })
+  return withLabelPrefix({
+    format: FORMAT,
+    id,
+    stack,
+    number,
+    at,
+    author,
+    via,
+    outcome,
+    detail,
+    commit,
+    notCreated,
+  })
 }
 
 export const withLabelPrefix = (fields: Partial<RecordLabels>): Record<string, string> =>

@@ -317,9 +317,8 @@ function describeService(
     spec,
     retainedConstraints.filter((each) => !isImageConstraint(each)),
   )
-  const [obstacle] = findUnschedulable([{ name, spec: targetSpec }], [target])
-  if (obstacle !== undefined)
-    throw nodeError(obstacle.message.replace('No node can', `${target.hostname} cannot`))
+  const [obstacle] = findUnschedulable([{ name, spec: targetSpec }], [target], `${target.hostname} cannot`)
+  if (obstacle !== undefined) throw nodeError(obstacle.message)
   if (originalConstraints.some(isImageConstraint) && source.architecture !== target.architecture)
     throw nodeError(
       `${name}’s image was built for ${source.architecture}, but ${target.hostname} is ${target.architecture}.`,

@@ -107,6 +107,7 @@ export const deploy: Handler = {
         resolveImage: resolve,
         pull: request.body['resolveImage'] === 'always',
         keepRotatedSecrets: true,
+        adopt: true,
         unreviewed: !input.dryRun,
       },
       { signal },

@@ -162,6 +162,7 @@ export function PlanStep(props: PlanStepProps) {
     options: {
       keepImages: change({ keepImages: true }),
       pull: change({ pull: true }),
+      adopt: change({ adopt: true }),
       ...(canRebuild && { rebuild: () => setRebuild(true) }),
     },
   }
@@ -258,7 +259,7 @@ export function PlanStep(props: PlanStepProps) {
               value={choices.keepImages ? 'changed' : choices.resolveImage}
               onChange={(value) => {
                 if (value === 'always' || value === 'changed' || value === 'never')
-                  setChoices({ prune: choices.prune, resolveImage: value })
+                  setChoices({ ...choices, keepImages: false, resolveImage: value })
               }}
             />
             {!hasExtraServices && pruneCheckbox}
@@ -387,6 +388,7 @@ interface PlanOptions {
   readonly resolveImage: StackPlan['resolveImage']
   readonly keepImages?: boolean
   readonly pull?: boolean
+  readonly adopt?: boolean
   readonly fileChoices?: FileChoices
 }
 
@@ -419,7 +421,7 @@ function usePlan(
   storageNodes: StorageChoices | undefined,
 ): PlanState {
   const client = useClient()
-  const { prune, resolveImage, keepImages, pull, fileChoices, isProject, rebuild } = options
+  const { prune, resolveImage, keepImages, pull, adopt, fileChoices, isProject, rebuild } = options
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
@@ -442,6 +444,7 @@ function usePlan(
       resolveImage,
       keepImages,
       pull,
+      adopt,
       fileChoices,
       storageNodes,
       lastVolumeCreation,
@@ -459,7 +462,7 @@ function usePlan(
               resolveImage,
               keepImages,
               prepareStorage: true,
-              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild, pull }),
+              ...(isProject && { versionObjects: true, keepRotatedSecrets: true, rebuild, pull, adopt }),
               replacedProject: planned.project,
               unedited: planned.unedited,
               ...(isProject && domainOptions),
