@@ -199,8 +199,9 @@ configs: { page: { file: page.txt } }
     MODE: 'replicated',
   }
   const plainSource = toSource(`services: { web: { image: "${IMAGE}", ports: [80] } }`)
+  const gitSource = await admin.stacks.readGit({ url: shopRepository.url })
   const [operation] = await Promise.all([
-    deploy('shop', { ...(await admin.stacks.readGit({ url: shopRepository.url })), env }),
+    deploy('shop', { ...gitSource, env }),
     deploy('blog', plainSource),
     deploy('shop', plainSource, otherId),
     run(createLabeledApp('forged', hostRepository.url)),
