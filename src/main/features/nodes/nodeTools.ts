@@ -1,5 +1,5 @@
 import type { Remedy } from '../../../shared/model/setup/machineCheck.ts'
-import type { OverlayTest } from '../../../shared/model/setup/networkTest.ts'
+import type { NetworkState, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 
 export interface NodeTools extends ActionTools {
@@ -9,7 +9,7 @@ export interface NodeTools extends ActionTools {
      * none.
      */
     remedy(nodeId: string, port: string): Remedy | null
-    test(): Promise<unknown>
+    test(): Promise<NetworkState>
     addOverlay(test: OverlayTest): void
   }
 }

@@ -1,6 +1,7 @@
 // Opens a swarm port in a node's firewall, using the commands that the latest network test suggested. Then
 // runs the network test again.
 import { AppError } from '../../../../shared/errors.ts'
+import type { BrokenRoute } from '../../../../shared/model/setup/networkTest.ts'
 import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
@@ -43,6 +44,10 @@ async function resolveFix(
   return { id, name, remedy, commands: [...remedy.commands, ...(lasting ? (remedy.keep ?? []) : [])] }
 }
 
+/** True if packets to the node's port are lost, although the test found no rule that drops them. */
+export const hasUnknownBlocker = (routes: readonly BrokenRoute[], nodeId: string, port: string): boolean =>
+  routes.some(({ to, label, remedies }) => to === nodeId && label === port && remedies.length === 0)
+
 export const openPort = defineAction<'node.openPort', NodeTools>({
   preview: async (action, context) => {
     const { name, remedy, commands } = await resolveFix(action, context)
@@ -81,8 +86,8 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
         title: 'Test the network again',
         async *run(): AsyncGenerator<StepProgress, Outcome> {
           yield { detail: 'Sending packets between all nodes' }
-          await tools.network.test()
-          return tools.network.remedy(id, action.port) === null
+          const { latest } = await tools.network.test()
+          return tools.network.remedy(id, action.port) === null && !hasUnknownBlocker(latest?.broken ?? [], id, action.port)
             ? { state: 'done', detail: `${action.port} on ${name} is open` }
             : {
                 state: 'failed',
