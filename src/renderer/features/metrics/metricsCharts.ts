@@ -67,7 +67,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
       ? [...history[metric].filter(({ name }) => name === ''), ...history.byNode[metric]]
       : history[metric]
   const withShortNames = (chartSeries: ChartSeries): ChartSeries => {
-    if (!isByNode) return chartSeries
+    if (!isByNode && kind !== 'cluster') return chartSeries
     const short = stripCommonPrefix(chartSeries.lines.map(({ name }) => ({ id: name, hostname: name })))
     return {
       ...chartSeries,

@@ -67,7 +67,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
       <TextInput
         ref={input}
         className={classes.filter}
-        {...(props.placeholder === undefined ? {} : { w: 216 })}
+        {...(props.placeholder === undefined ? {} : { maw: 200 })}
         aria-label="Filter"
         placeholder={props.placeholder ?? 'Filter'}
         value={props.filter}
