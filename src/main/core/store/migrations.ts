@@ -374,10 +374,10 @@ const steps: readonly string[] = [
   // Version 0.3 stored its default `withRegistryAuth: false` in every rule, and ignored it. That value now keeps a
   // service's credentials, which may have expired.
   `
-  UPDATE automation_rules SET document = json_set(document, '$.actions', (
+  UPDATE automation_rules SET document = json_set(document, '$.actions', json((
     SELECT json_group_array(json(iif(value ->> 'withRegistryAuth', value, json_remove(value, '$.withRegistryAuth'))))
     FROM json_each(document, '$.actions')
-  )) WHERE instr(document, '"withRegistryAuth":false') AND json_valid(document);
+  ))) WHERE instr(document, '"withRegistryAuth":false') AND json_valid(document);
   `,
   // The list of problems reads the last day's failures every few seconds.
   `CREATE INDEX IF NOT EXISTS audit_failures ON audit (connection_id, at) WHERE outcome IN ('failed', 'rolledBack');`,
