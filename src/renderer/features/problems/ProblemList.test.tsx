@@ -28,7 +28,7 @@ function renderRow(findings: object[], affected: Array<{ id: string; name: strin
   })
 }
 
-it('folds a dead node to its effects and cause, and unfolds Docker’s words', async () => {
+it('folds a dead node to its effects and cause, and unfolds its details', async () => {
   const quorum = {
     kind: 'quorumTight',
     text: 'one more manager failure would break the quorum',
@@ -46,7 +46,7 @@ it('folds a dead node to its effects and cause, and unfolds Docker’s words', a
     'node1 has been down for 2 hRecover…shop_db and notes are down. shop_web and blog_web are degraded. It has stopped reporting to the managers. One more manager failure would break the quorum.',
   )
   await userEvent.click(screen.getByRole('button', { name: /^Details/ }))
-  expect(row).toHaveTextContent(/shop_db.*heartbeat failure.*2 of 3/)
+  expect(row).toHaveTextContent(/shop_db.*stopped reporting.*2 of 3/)
 })
 
 it.each([

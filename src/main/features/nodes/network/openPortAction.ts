@@ -87,7 +87,8 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
         async *run(): AsyncGenerator<StepProgress, Outcome> {
           yield { detail: 'Sending packets between all nodes' }
           const { latest } = await tools.network.test()
-          return tools.network.remedy(id, action.port) === null && !hasUnknownBlocker(latest?.broken ?? [], id, action.port)
+          return tools.network.remedy(id, action.port) === null &&
+            !hasUnknownBlocker(latest?.broken ?? [], id, action.port)
             ? { state: 'done', detail: `${action.port} on ${name} is open` }
             : {
                 state: 'failed',
