@@ -1,5 +1,6 @@
 // A clock that jumps from timer to timer. It replaces the timers of the whole process for good, so the simulation
 // needs its own process. Unlike `startFastClock`, it does not wait for real sockets, and it can simulate sleep.
+import fsPromises from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import timerPromises from 'node:timers/promises'
 import zlib from 'node:zlib'
@@ -9,7 +10,7 @@ const EXTERNAL_WORK = /^(?:FSReq|CloseReq|Immediate)/
 const timers = new Set<Timer>()
 let monotonicMs = 0
 let wallOffsetMs = 0
-/** Node does not list compression and Web Crypto jobs as active resources. */
+/** Node does not list compression, Web Crypto and whole-file jobs as active resources. */
 let threadPoolJobs = 0
 
 class Timer {
@@ -75,16 +76,17 @@ export function installClock(): void {
         }, ms)
       }),
   })
-  syncBuiltinESMExports()
   countThreadPoolJobs()
+  syncBuiltinESMExports()
 }
 
 function countThreadPoolJobs(): void {
-  for (const name of ['digest', 'importKey', 'sign'])
-    wrapMethod(crypto.subtle, name, (method, self, args) => {
-      threadPoolJobs += 1
-      return Promise.resolve(Reflect.apply(method, self, args)).finally(() => (threadPoolJobs -= 1))
-    })
+  const count: ProxyHandler<() => unknown>['apply'] = (method, self, args) => {
+    threadPoolJobs += 1
+    return Promise.resolve(Reflect.apply(method, self, args)).finally(() => (threadPoolJobs -= 1))
+  }
+  for (const name of ['digest', 'importKey', 'sign']) wrapMethod(crypto.subtle, name, count)
+  for (const name of ['appendFile', 'readFile', 'writeFile']) wrapMethod(fsPromises, name, count)
   for (const stream of [zlib.createZstdCompress(), zlib.createZstdDecompress()])
     wrapMethod(
       Reflect.getPrototypeOf(stream) ?? stream,
