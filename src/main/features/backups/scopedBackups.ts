@@ -101,7 +101,7 @@ export function createScopedBackups(
     isOwn,
     find: async (backup, signal) => {
       const found = await find(backup, signal)
-      // Its callers go on to read the backup, so their previews must refuse too.
+      // The callers read the backup later, so their previews must already refuse.
       if (found.encrypted) store.passphraseOf(found.destination)
       return found
     },

@@ -200,6 +200,7 @@ describe.each(awks)('with %s', (awk) => {
       '/srv/app/hung': 'nfs4 rw',
       '/srv/app/image': 'squashfs rw',
       '/srv/app/proc': 'proc rw',
+      '/srv/app/shm': 'tmpfs rw',
       '/srv/archive': 'ext4 ro',
       '/srv/share': 'cifs rw',
     }

@@ -152,14 +152,14 @@ const configuredRootDir = String.raw`"$(sed -n 's/.*"data-root"[^"]*"\([^"]*\)".
 
 /**
  * Reads folders and then the mount table, and prints the writable local file systems at or below the folders. It
- * never accesses a folder, because that blocks on a hung share.
+ * never accesses a folder, because that blocks on a hung share. A tmpfs below a folder belongs to the system.
  */
 const selectMounts = String.raw`
 NR == FNR { sub(/\/?$/, "/"); folders[$0]; next }
-{ point = $2; gsub(/\\040/, " ", point); sub(/\/?$/, "/", point)
+{ point = $2; gsub(/\\040/, " ", point); sub(/\/?$/, "/", point); type[point] = $3
   local[point] = $3 ~ /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|vfat|exfat|ntfs3|fuseblk|tmpfs)$/ && $4 ~ /^rw/ }
 END { for (folder in folders) { above = ""
-    for (point in local) if (index(point, folder) == 1) used[point]; else if (index(folder, point) == 1 && length(point) > length(above)) above = point
+    for (point in local) if (index(point, folder) == 1) { if (point == folder || type[point] != "tmpfs") used[point] } else if (index(folder, point) == 1 && length(point) > length(above)) above = point
     if (!(folder in local)) used[above] }
   for (point in used) if (local[point]) print (point == "/" ? point : substr(point, 1, length(point) - 1)) }`
 
