@@ -1,7 +1,6 @@
 // Checks websites in the background, after deploys and on request.
 import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
@@ -27,7 +26,7 @@ import { withNewDomains } from './checkNewDomains.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
 import { guardDeploy, REQUEST_TIMEOUT_MS, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
 import { findCrash } from './findCrash.ts'
-import { isRequested, listSites, type ListedSite } from './listSites.ts'
+import { isRequested, listSites, selectProjectSites, type ListedSite } from './listSites.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
@@ -184,11 +183,8 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     check: async ({ connectionId, stack }, { signal }) => {
       const state = await clusters.get(connectionId).feed.synced(signal)
       const tools = createCheckTools(core, connectionId)
-      const sites = sitesOf(connectionId, state).filter(
-        (site) => site.service.stack === stack && DOMAINS_LABEL in site.service.labels && isRequested(site),
-      )
       return Promise.all(
-        sites.map(async (site) => {
+        selectProjectSites(sitesOf(connectionId, state), stack).map(async (site) => {
           const { check } = await checkSite(site, state, tools, signal, NO_HISTORY)
           return { ...check, url: site.url }
         }),

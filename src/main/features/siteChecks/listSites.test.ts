@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { listSites } from './listSites.ts'
+import { listSites, selectProjectSites } from './listSites.ts'
 
 const Args = [
   '--entryPoints.web.address=:80',
@@ -53,4 +53,15 @@ test.each([
   const labels = { 'traefik.http.routers.a.rule': 'Host(`a.test`) && PathRegexp(`^/v[12]`)', ...others }
   const sites = listSites(sampleState({ services: [sampleService({ labels })] }))
   expect(sites.map(({ url, skipped }) => skipped?.split('.')[0] ?? url)).toEqual([expected])
+})
+
+test.each([
+  ['a settled service', 'shop', 'completed', 1],
+  ['a service that is updating', 'shop', 'updating', 0],
+  ['another stack', 'blog', 'completed', 0],
+] as const)('selects a project’s domains for %s', (_, stack, state, count) => {
+  const labels = { 'swarmdeck.domains': 'a.test', 'swarmdeck.check': 'https://a.test' }
+  const update = { state, message: '', startedAt: null, completedAt: null }
+  const service = sampleService({ id: 'web', name: 'shop_web', stack: 'shop', labels, update })
+  expect(selectProjectSites(listSites(sampleState({ services: [service] })), stack)).toHaveLength(count)
 })

@@ -1,7 +1,8 @@
 // Lists the URLs of a cluster, and decides which of them are checked.
 import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
+import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
 import { breaksRouter, findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
 import {
   CHECK_LABEL,
@@ -90,3 +91,10 @@ const collectSites = memoize(
 
 /** Whether requests are sent to the site. */
 export const isRequested = ({ url, skipped }: ListedSite): boolean => url !== '' && skipped === null
+
+/** Omits a service during its update, because a stop-first update interrupts its site by design. */
+export const selectProjectSites = (sites: readonly ListedSite[], stack: string): ListedSite[] =>
+  sites
+    .filter(isRequested)
+    .filter(({ service }) => service.stack === stack && DOMAINS_LABEL in service.labels)
+    .filter(({ service }) => !isUpdateInProgress(service.update.state))
