@@ -78,7 +78,7 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
       label: 'Live version',
       width: 170,
       characters: ({ app }) => listLiveVersions(app)[0]?.subject.length ?? 0,
-      priority: 3,
+      priority: 2,
       text: ({ app }) =>
         listLiveVersions(app)
           .map(({ commit, subject }) => `${commit} ${subject}`)
@@ -162,7 +162,7 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
       label: 'Deployed',
       width: 78,
       align: 'right',
-      priority: 2,
+      priority: 3,
       sortBy: ({ app }) => -Date.parse(listLiveVersions(app)[0]?.at ?? ''),
       cell: ({ app }) => {
         const [version] = listLiveVersions(app)

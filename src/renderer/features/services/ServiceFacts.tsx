@@ -1,5 +1,6 @@
 import { Link } from 'react-router'
 import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
+import { describeConstraints } from '../../../shared/swarm/imageConstraint.ts'
 import { address } from '../../api/pageUrls.ts'
 import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
 import { formatPlural } from '../../ui/format.ts'
@@ -55,7 +56,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
                 value: (
                   <span title={constraints.join('\n')}>
                     {constraints.length === 1
-                      ? constraints[0]
+                      ? describeConstraints(constraints)[0]
                       : formatPlural(constraints.length, 'constraint')}
                   </span>
                 ),
