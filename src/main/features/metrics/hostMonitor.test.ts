@@ -23,7 +23,7 @@ const expired =
   'certificate (1 - w1) not valid after Sat, 31 Jan 2026 10:00:00 UTC, and it is currently Sun, 01 Feb 2026 10:00:00 UTC: x509'
 
 it.each([
-  ['ssh.unreachable', {}, /not responding.*power.*no action/],
+  ['ssh.unreachable', {}, /responds neither.*power.*no action/],
   ['docker.notRunning', {}, /Docker is not running.*swarm.startEngine/],
   ['docker.permission', {}, /cannot connect.*The reason.*no action/],
   ['nodeLink.otherMachine', { name: 'w1', nodeId: '', state: 'inactive' }, /left the swarm.*node.remove/],
