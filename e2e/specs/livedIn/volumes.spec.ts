@@ -1,6 +1,6 @@
 // Accepts the presets of each dialog that copies, replaces or deletes a volume's data.
 import { expect, test } from '../../fixtures/livedIn.ts'
-import { SLOW, type LivedInSwarm } from '../../pages/livedInSwarm.ts'
+import { IMAGE, SLOW, type LivedInSwarm } from '../../pages/livedInSwarm.ts'
 import { NodeScreen } from '../../pages/nodeScreen.ts'
 
 test.describe.configure({ timeout: 900_000 })
@@ -49,6 +49,25 @@ test('a volume in use is not removed from any node', LAB, async ({ livedIn: swar
   await swarm.expectRefusal('volume.remove', /shop_files mounts/)
   await swarm.cancel()
   expect(await swarm.docker('volume', 'ls', '-q')).toContain('shop_data')
+  await swarm.expectNewestData()
+})
+
+test('a volume is removed by following the remedies of its refusals', LAB, async ({ livedIn: swarm }) => {
+  const { screen, dialog } = swarm
+  const options =
+    '--name spare --stop-grace-period 1s --constraint node.hostname==node1 --mount src=spare,dst=/data'
+  await swarm.docker('service', 'create', '-q', ...options.split(' '), IMAGE)
+  await screen.goTo('storage/spare')
+  await screen.button('Remove…').click(SLOW)
+  await dialog.button('Unmount /data from spare…').click(SLOW)
+  await dialog.button(/^Unmount$/).click(SLOW)
+
+  // The first dialog returns.
+  await swarm.expectRefusal('volume.remove', /stopped tasks/)
+  await dialog.root.getByRole('checkbox', { name: /stopped containers/ }).check()
+  await swarm.accept('volume.remove')
+  expect(await swarm.docker('volume', 'ls', '-q')).not.toContain('spare')
+  await swarm.docker('service', 'rm', 'spare')
   await swarm.expectNewestData()
 })
 

@@ -156,3 +156,24 @@ test('Deploy builds the newest commit of a project from Git', async ({ demo, swa
     await expect(demo.region('Changes')).toContainText('start-first')
   })
 })
+
+test('a folder replaces a stack of another origin only on request', async ({
+  demo,
+  swarmdeck,
+  desktopIfAny,
+}) => {
+  test.skip(desktopIfAny === null, 'only Electron has the folder picker')
+  const folder = join(swarmdeck.home, 'shop')
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'compose.yaml'), toComposeFile('1.27'))
+  const app = await desktopIfAny?.launch()
+  await app?.evaluate(({ dialog }, path) => {
+    dialog.showOpenDialog = () => Promise.resolve({ canceled: false, filePaths: [path] })
+  }, folder)
+  await demo.page.getByRole('banner').getByText('Deploy', { exact: true }).click()
+  await demo.button(/^Folder/).click()
+  await demo.button('Review and deploy').click()
+  await expect(demo.main.locator('[data-code="engine.conflict"]')).toBeVisible()
+  await demo.button('Plan the replacement').click()
+  await expect(new StackScreen(demo).item('web')).toContainText('image web → nginx')
+})

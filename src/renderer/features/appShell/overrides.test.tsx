@@ -3,6 +3,7 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, test } from 'vitest'
 import { action } from '../../../shared/actions/index.ts'
+import { ActionButton } from '../actions/ActionButton.tsx'
 import { emptyForm, toDraft } from '../services/form/formValues.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { override, overrideFix } from '../../../shared/fix.ts'
@@ -102,4 +103,24 @@ test('a page that runs such an action without a dialog asks for consent itself',
     .filter(([, text]) => overridable.some(([kind]) => text.includes(`kind: '${kind}'`)))
   expect(pages.length).toBeGreaterThan(2)
   expect(pages.flatMap(([path, text]) => (text.includes('useRiskConsent(') ? [] : path))).toEqual([])
+})
+
+test('a refusal opens the dialog of its fix, and returns afterward', async () => {
+  const fixes = [
+    { kind: 'action', label: 'Restart web…', action: { kind: 'service.restart', service: 'web' } },
+  ] as const
+  const refusal = new AppError('volume.inUse', 'In use.', { fixes }).toData()
+  const removal = { kind: 'volume.remove', volumes: [{ node: 'n1', name: 'data' }] } as const
+  renderCluster(<ActionButton action={action.parse(removal)}>Remove…</ActionButton>, {
+    answers: {
+      'actions.preview': (input: { action: { kind: string } }) =>
+        preview(input.action.kind === removal.kind ? { confirm: 'Remove', refusal } : { confirm: 'Restart' }),
+    },
+  })
+  const click = async (name: string) => userEvent.click(await screen.findByRole('button', { name }))
+  await click('Remove…')
+  await click('Restart web…')
+  expect(await screen.findByRole('button', { name: 'Restart' })).toBeEnabled()
+  await click('Cancel')
+  expect(await screen.findByRole('button', { name: 'Remove' })).toBeDisabled()
 })

@@ -1,6 +1,6 @@
 // Opens a dialog outside the caller's component tree, because the dialog's action may unmount the caller.
 import { modals } from '@mantine/modals'
-import type { ReactNode } from 'react'
+import { Fragment, type ReactNode } from 'react'
 
 export interface DialogControl {
   readonly close: () => void
@@ -31,14 +31,19 @@ export function openDialog(title: string, content: (control: DialogControl) => R
     title,
     size,
     withCloseButton: false,
-    children: content({
-      close: () => modals.close(modalId),
-      setTitle: (next) => modals.updateModal({ modalId, title: next }),
-      setLocked: (locked) => {
-        isLocked = locked
-        modals.updateModal({ modalId, closeOnEscape: !locked, closeOnClickOutside: !locked })
-      },
-    }),
+    // Without the key, a dialog that opens over another of the same kind would get its state.
+    children: (
+      <Fragment key={modalId}>
+        {content({
+          close: () => modals.close(modalId),
+          setTitle: (next) => modals.updateModal({ modalId, title: next }),
+          setLocked: (locked) => {
+            isLocked = locked
+            modals.updateModal({ modalId, closeOnEscape: !locked, closeOnClickOutside: !locked })
+          },
+        })}
+      </Fragment>
+    ),
   })
 }
 

@@ -214,7 +214,7 @@ export async function previewRemove(
     confirm: `Remove ${subject}`,
     destructive: true,
     typedName: local.length > 0 && !refusal ? subject : null,
-    note: 'Cannot be undone.',
+    note: refusal ? null : 'Cannot be undone.',
     ...(refusal && { refusal: refusal.toData() }),
   }
 }
