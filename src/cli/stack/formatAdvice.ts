@@ -12,6 +12,9 @@ const DEFAULT_HINTS: Partial<Record<ErrorCode, string>> = {
   'link.lost': 'Check the connection, then run the command again.',
   'connection.readOnly': 'To allow changes, turn off read-only mode for this cluster in Swarmdeck.',
   'nodeLink.none': 'Only SSH reaches the other nodes, so connect with -H ssh://USER@MANAGER.',
+  'ssh.agentMissing': 'Start an SSH agent, and load a key with ssh-add.',
+  'ssh.passphraseNeeded': 'Commands never prompt, so load the key with ssh-add.',
+  'ssh.secretNeeded': 'Commands never prompt, so connect with -H ssh://USER@MANAGER and an SSH key.',
   'swarm.locked': 'Run docker swarm unlock on the manager.',
 }
 

@@ -4,7 +4,8 @@ import { Button } from '@mantine/core'
 import type { AppErrorData, ErrorCode } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { useConnectionDialogs } from './connectionDialogsContext.ts'
-import { hopOf, needsKeyChoice } from './sshErrorDetails.ts'
+import { openHostKeyChanged } from './HostKeyChanged.tsx'
+import { hopOf, hostKeyOf, needsKeyChoice } from './sshErrorDetails.ts'
 
 export const missingSecretCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.passphraseNeeded',
@@ -27,6 +28,9 @@ export function useConnectionFix({ connection, error, onRetry }: ConnectionFixPr
   const dialogs = useConnectionDialogs()
   if (error.code === 'ssh.hostKeyUnknown')
     return { label: 'Verify host key…', run: () => dialogs.verifyHostKey(connection.id) }
+  const hostKey = error.code === 'ssh.hostKeyChanged' ? hostKeyOf(error) : null
+  if (hostKey !== null)
+    return { label: 'Show fix…', run: () => openHostKeyChanged({ connection, error, hostKey, onRetry }) }
   if (missingSecretCodes.has(error.code)) {
     const secretKind = error.code === 'ssh.passphraseNeeded' ? 'passphrase' : 'password'
     return { label: `Enter the ${secretKind}…`, run: () => dialogs.promptForSecret(connection.id) }
