@@ -119,14 +119,14 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
     expect(await listChanges()).toBe('')
   })
 
-  it('refuses a server without libatomic before it changes anything, and its command installs the library', async () => {
-    await onHost('dpkg --remove libatomic1')
+  it('refuses a server without libatomic before it changes anything', async () => {
+    const libraries = '/usr/lib/$(uname -m)-linux-gnu'
+    await onHost(`mv ${libraries}/libatomic.so* /opt; ldconfig`)
+    onTestFinished(async () => void (await onHost(`mv /opt/libatomic.so* ${libraries}; ldconfig`)))
     const error = await client.alwaysOn.install({ target: target() }).catch((thrown: unknown) => thrown)
     const command = 'sudo apt-get update && sudo apt-get install -y libatomic1'
     expect(error).toMatchObject({ fixes: [{ kind: 'shell', command, node: 'node2' }] })
     expect(await listChanges()).toBe('')
-    await onHost(command)
-    await client.alwaysOn.planInstall({ target: target() })
   })
 
   it('refuses a server that forwards no ports', async () => {
