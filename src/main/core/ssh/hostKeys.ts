@@ -188,7 +188,7 @@ export function getHostKeyError(
       {
         details,
         hint: [
-          'Check the new fingerprint on the server. If it matches, as after a reinstall, remove the old key as the user that runs Swarmdeck, and connect again.',
+          'Check the new fingerprint on the server. If it matches, as after a reinstall, remove the old key on the computer and as the user that runs Swarmdeck, and connect again.',
           ...(verdict.mayBeOtherServer
             ? [
                 `If the old key belongs to another server with this address, keep its line, and change the name to “${name},${toJumpScopedName(name, 'JUMP-HOST')}” with that server’s jump host.`,

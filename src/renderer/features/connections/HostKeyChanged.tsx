@@ -45,14 +45,19 @@ export function openHostKeyChanged(props: HostKeyChangedProps): void {
   }
   openDialog(
     formatTitle(props),
-    ({ close }) => <HostKeyAdvice {...props} onRetry={() => retry(close)} />,
+    ({ close }) => <HostKeyAdvice {...props} onRetry={() => retry(close)} onClose={close} />,
     640,
   )
 }
 
 const formatTitle = ({ connection }: HostKeyChangedProps) => `The host key of ${connection.name} changed`
 
-function HostKeyAdvice({ error, hostKey, onRetry }: HostKeyChangedProps) {
+function HostKeyAdvice({
+  error,
+  hostKey,
+  onRetry,
+  onClose,
+}: HostKeyChangedProps & { readonly onClose?: () => void }) {
   const { host, port, fingerprint, keyType, places } = hostKey
   return (
     <div className={classes.stack}>
@@ -79,6 +84,11 @@ function HostKeyAdvice({ error, hostKey, onRetry }: HostKeyChangedProps) {
           Try again
         </Button>
         <CopyButton text={errorReport(error)} label="Copy details" variant="text" />
+        {onClose && (
+          <Button size="xs" variant="default" ml="auto" onClick={onClose}>
+            Close
+          </Button>
+        )}
       </div>
     </div>
   )
