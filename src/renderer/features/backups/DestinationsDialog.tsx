@@ -136,18 +136,14 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
       <li>
         <div className={classes.destination} role="alert">
           <strong>Remove {name}?</strong>
-          {rules.length > 0 ? (
-            <StatusLabel status="bad">
-              It is used by {formatList(rules.map((rule) => `“${rule}”`))}. First change or remove{' '}
-              {rules.length === 1 ? 'that rule' : 'those rules'} on the Automation page.
-            </StatusLabel>
-          ) : (
-            <span>
-              Backups at this destination will not be deleted, but Swarmdeck will no longer list them.
-              {encrypted &&
-                ' The saved passphrase will be deleted. You will need the passphrase to restore these backups.'}
-            </span>
-          )}
+          <span>
+            {rules.length > 0
+              ? `It is used by ${formatList(rules.map((rule) => `“${rule}”`))}. First change or remove ${rules.length === 1 ? 'that rule' : 'those rules'} on the Automation page.`
+              : 'Backups at this destination will not be deleted, but Swarmdeck will no longer list them.'}
+            {encrypted &&
+              rules.length === 0 &&
+              ' The saved passphrase will be deleted. You will need the passphrase to restore these backups.'}
+          </span>
         </div>
         <Button key="keep" size="xs" variant="default" onClick={() => setConfirming(false)} autoFocus>
           Keep

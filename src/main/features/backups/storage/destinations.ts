@@ -136,8 +136,9 @@ export class Destinations {
     const passphrase = draft.passphrase ?? null
     const stored = previous === null ? null : this.passphrase(draft.name)
     if (passphrase === null && previous !== null && this.lacksPassphrase(previous))
-      throw new AppError('input.invalid', 'Enter the passphrase. It is no longer saved.', {
+      throw new AppError('input.invalid', 'The passphrase is no longer saved.', {
         field: 'passphrase',
+        hint: 'Enter it again.',
       })
     if (passphrase !== null && stored !== null && passphrase !== stored)
       throw new AppError(
