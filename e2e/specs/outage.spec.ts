@@ -60,7 +60,7 @@ test(
     const problems = screen.region('Problems')
     const node = problems.getByRole('listitem').filter({ hasText: 'node3 has been down for' })
     await expect(node).toContainText(
-      /(notes and shop|shop and notes) are down\. One more manager failure/,
+      /(notes_app and shop_app|shop_app and notes_app) are down\. The server .* One more manager failure/,
       SLOW,
     )
     await expect(problems).toContainText('blog_app is crash looping', SLOW)
