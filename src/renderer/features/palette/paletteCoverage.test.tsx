@@ -175,6 +175,8 @@ const kindsOutsidePalette: readonly ActionKind[] = [
   // A suggestion or a problem offers a pin, and its undo removes it.
   'service.pin',
   'service.unpin',
+  // Swarmdeck runs this when a domain's DNS record becomes correct.
+  'service.requestCertificate',
   // Only the undo of `swarm.addMachines`.
   'swarm.removeMachines',
 ]
