@@ -60,7 +60,7 @@ test('a volume is removed by following the remedies of its refusals', LAB, async
   await screen.goTo('storage/spare')
   await screen.button('Remove…').click(SLOW)
   await dialog.button('Unmount /data from spare…').click(SLOW)
-  await dialog.button(/^Unmount$/).click(SLOW)
+  await dialog.button('Unmount').click(SLOW)
 
   // The first dialog returns.
   await swarm.expectRefusal('volume.remove', /stopped tasks/)

@@ -1,6 +1,6 @@
 // Removes a stack, and asks first if that loses data.
 import { AppError } from '../../shared/errors.ts'
-import { listStackVolumes } from '../../shared/storage/stackVolumes.ts'
+import { listStackVolumes } from '../../shared/compose/stackVolumes.ts'
 import type { VolumeInventory } from '../../shared/model/data/volume.ts'
 import type { StackSource } from '../../shared/model/swarm/stack.ts'
 import { joinNames } from '../../shared/text/strings.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withCommits } from './builtImages.ts'
+import { withCommits, withoutImageFields } from './builtImages.ts'
 
 const field = (name: string, now: string, after: string) => ({ name, now, after, drift: false })
 const hasImage = (version: string) => `node.labels.swarmdeck.app.${version}==1`
@@ -33,4 +33,13 @@ test.each([
 test('keeps the name of an image that Swarmdeck did not build', () => {
   const fields = [field('image', 'nginx:2', 'nginx:1')]
   expect(withCommits(fields, [{ commit: 'a', builds: ['nginx:1.1'] }])).toEqual(fields)
+})
+
+test.each([
+  ['127.0.0.1:47271/shop_build@sha256:abc', ['image']],
+  ['nginx:1', ['image', 'placement.constraints']],
+])('omits the drift that only follows the image %s', (image, expected) => {
+  const drift = ['image', 'placement.constraints', 'deploy.labels.com.docker.stack.image']
+  expect(withoutImageFields(drift, image)).toEqual(expected)
+  expect(withoutImageFields(drift.slice(1), image)).toEqual(drift.slice(1))
 })

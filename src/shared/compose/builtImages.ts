@@ -1,5 +1,6 @@
 // Describes a stack's code and built images by their commit, without the internal names, constraints and labels.
 import { APP_LABEL, readAppRecord } from '../apps/appStateLabels.ts'
+import { STACK_IMAGE_LABEL } from '../util/dockerLabels.ts'
 import { isBuiltImage } from '../apps/localImages.ts'
 import { isImageConstraint } from '../swarm/imageConstraint.ts'
 import { FILES_LABEL_PREFIX } from './folderVolumes.ts'
@@ -60,6 +61,15 @@ export function withCommits(fields: readonly PlanField[], releases: readonly Rel
     }
   })
 }
+
+/** Leaves out the label, and a build's constraint, which only follow a changed image. */
+export const withoutImageFields = (drift: readonly string[], image = ''): string[] =>
+  drift.filter(
+    (field) =>
+      !drift.includes('image') ||
+      (field !== `deploy.labels.${STACK_IMAGE_LABEL}` &&
+        !(field === 'placement.constraints' && isBuiltImage(image))),
+  )
 
 type Changes = Pick<StackPlan, 'stack' | 'items' | 'builds'> & { readonly code?: Code | undefined }
 

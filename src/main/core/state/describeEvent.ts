@@ -1,5 +1,6 @@
 // Builds the display text and severity of a swarm event, such as "removed from the swarm".
 import { assertNever } from '../../../shared/errors.ts'
+import { isBuiltImage } from '../../../shared/apps/localImages.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 
@@ -39,7 +40,11 @@ function describeServiceEvent(action: string, attributes: Attributes): Descripti
     })
   }
   const image = attributes['image.new']
-  if (image !== undefined) clauses.push({ text: `image set to ${withoutDigest(image)}`, tone: 'busy' })
+  if (image !== undefined)
+    clauses.push({
+      text: `image set to ${isBuiltImage(image) ? 'another build' : withoutDigest(image)}`,
+      tone: 'busy',
+    })
   return joinClauses(clauses, { text: 'updated', tone: 'busy' })
 }
 

@@ -224,6 +224,17 @@ describe('a network', () => {
 })
 
 describe('an event', () => {
+  it('does not name a built image', () => {
+    const Attributes = { name: 'web', 'image.new': '127.0.0.1:47271/shop_build@sha256:abc' }
+    const event = normalizeEvent({
+      Type: 'service',
+      Action: 'update',
+      Actor: { ID: 's', Attributes },
+      time: 1,
+    })
+    expect(event.text).toBe('image set to another build')
+  })
+
   const descriptions = events.map(normalizeEvent).map(({ type, text, tone }) => `${type} ${text} (${tone})`)
   it.each([
     'service image set to registry.lab:5000/web:2.0 (busy)',

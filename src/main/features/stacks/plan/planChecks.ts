@@ -1,6 +1,7 @@
 // Checks a deploy plan for problems with names, service modes, secrets, configs and drift. The
 // preflight has the checks that also apply outside a stack.
 import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
+import { withoutImageFields } from '../../../../shared/compose/builtImages.ts'
 import { optionFix } from '../../../../shared/fix.ts'
 import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
@@ -260,7 +261,7 @@ export function findDrift({ services }: LiveRevisions): PlanFinding[] {
             'warning',
             'plan.drift',
             name,
-            `These settings of ${name} have changed since revision ${deployedBy.revision.number}: ${formatList(drift)}.`,
+            `These settings of ${name} have changed since revision ${deployedBy.revision.number}: ${formatList(withoutImageFields(drift, deployedBy.document.images[name]))}.`,
             'Deploying will revert these changes. To keep them, add them to the file.',
           ),
         ],

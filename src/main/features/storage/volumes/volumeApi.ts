@@ -274,6 +274,9 @@ export function findContainerError(
     {
       // The copy runs to completion even if its migration was interrupted, so suggest waiting.
       ...(isBeingCopied ? { hint: 'Wait for the copy to finish, then try again.' } : {}),
+      ...(!isBeingCopied &&
+        containers.some(({ running }) => running) &&
+        containers.every(({ task }) => task) && { hint: 'Wait until the tasks have stopped.' }),
       details: { containers: containers.map((each) => each.name) },
     },
   )

@@ -1,5 +1,5 @@
 // Decides which volumes belong to a stack, for `down --volumes` and for the window's removal dialog.
-import { createFolderFinder, folderSnapshotLabel } from '../compose/folderVolumes.ts'
+import { createFolderFinder, folderSnapshotLabel } from './folderVolumes.ts'
 import { parseComposeRoot } from '../yaml/parseComposeRoot.ts'
 import type { Volume } from '../model/data/volume.ts'
 import type { StackSource } from '../model/swarm/stack.ts'
