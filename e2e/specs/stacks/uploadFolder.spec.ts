@@ -55,9 +55,11 @@ test(
       await choose(/^Upload/)
       await (await chooser).setFiles(folder)
     }
-    const deploy = async (version: string) => {
+    const deploy = async (version: string, remedy?: string) => {
       await expect(stack.name).toHaveValue('notes')
-      await stack.plan()
+      await screen.button('Review and deploy').click()
+      if (remedy) await screen.button(remedy).click()
+      await expect(stack.summary).toBeVisible()
       await stack.deploy('notes')
       await expect(stack.outcome).not.toHaveAttribute('data-state', 'running', { timeout: 120_000 })
       await expect(stack.outcome, await main.innerText()).toHaveAttribute('data-state', 'converged')
@@ -91,7 +93,7 @@ test(
     await choose(/path/)
     await expect(main.getByRole('textbox', { name: 'Search or paste' })).toBeFocused()
     await page.keyboard.type(`${folder}\n`)
-    expect(await deploy(`${third} Change`)).toBe(
+    expect(await deploy(`${third} Change`, 'Plan the replacement')).toBe(
       'hello third certificate /site/uploads: cat.jpg /site/www: index.php new.php',
     )
   },
