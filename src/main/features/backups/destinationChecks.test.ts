@@ -38,7 +38,7 @@ const ruleWith = (backup: RuleBackupState, index: number): ActiveRule => ({
   actions: [{ kind: 'backup.create', sources: [], destination: 'offsite', meanwhile: 'run' }],
 })
 
-function setup(error: AppError | null) {
+function setup(error: AppError | null, lacksPassphrase = false) {
   const world = { error, isSettling: false }
   const saved: StoredDestination = {
     name: 'offsite',
@@ -68,7 +68,7 @@ function setup(error: AppError | null) {
       state: null,
       stored: [yesterday],
       isDown: (each) => monitor.isDown(each, 0),
-      lacksPassphrase: () => false,
+      lacksPassphrase: () => lacksPassphrase,
     })[0]
   return { saved, world, open, monitor, check }
 }
@@ -85,6 +85,10 @@ test('a dead destination and its failed rule are one alert, which ends when the 
   await pass(3)
   expect(check({ state: 'unknown' })).toEqual({ about, state: 'unknown' })
   expect(check({ state: 'ok' })).toEqual({ about, state: 'ok' })
+})
+
+test('a failed backup does not hide a missing passphrase', () => {
+  expect(setup(null, true).check(FAILED)).toMatchObject({ text: 'The backup passphrase of offsite is missing' })
 })
 
 test('removing the failed rule is not a recovery', () => {

@@ -85,6 +85,16 @@ function checkWrites(
       : null
   const backups = stored.filter(({ destination }) => destination === name)
   const isListed = saved?.seenAt !== null
+  // It comes first, because no other remedy lets the next backup succeed.
+  if (saved !== undefined && rules.length > 0 && lacksPassphrase(saved))
+    return {
+      ...failureAt(name),
+      about,
+      text: `The backup passphrase of ${name} is missing`,
+      because:
+        `No backup can be made or restored there until you enter it again. ${describeLastBackup(backups, { state, isListed })}`.trim(),
+      remedy: 'Enter the passphrase on the Backups page.',
+    }
   for (const rule of rules) {
     const { id, backup } = rule
     if (!('cause' in backup)) continue
@@ -103,15 +113,6 @@ function checkWrites(
     }
   }
   const isDue = rules.some(({ backup }) => backup.state !== 'ok')
-  if (saved !== undefined && rules.length > 0 && lacksPassphrase(saved))
-    return {
-      ...failureAt(name),
-      about,
-      text: `The backup passphrase of ${name} is missing`,
-      because:
-        `No backup can be made or restored there until you enter it again. ${describeLastBackup(backups, { state, isListed })}`.trim(),
-      remedy: 'Enter the passphrase on the Backups page.',
-    }
   if (saved === undefined || outage === null) return { about, state: isDue ? 'unknown' : 'ok' }
   if (!isDown(saved)) return { about, state: 'unknown' }
   return {
