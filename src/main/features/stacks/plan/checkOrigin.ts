@@ -54,9 +54,7 @@ export function assertOwnStack(
     ? readProjectRecord(last)?.origin === 'folder'
     : members.some(({ image }) => parseBuiltImage(image) !== null)
   if (isOwn && !isOtherRepository(source, last)) return
-  const cause = isOwn
-    ? 'was deployed from another Git repository'
-    : 'was not deployed from a project’s folder'
+  const cause = isOwn ? 'was deployed from another Git repository' : 'was deployed from other files'
   throw new AppError('engine.conflict', `The stack ${stack} ${cause}.`, {
     hint: 'Use another name, or replace its files with this project.',
     fixes: [optionFix('adopt')],
