@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { withCommits, withoutImageFields } from './builtImages.ts'
+import { withCommits, withoutImageFields, hasOnlyFailedDeploys } from './builtImages.ts'
 
 const field = (name: string, now: string, after: string) => ({ name, now, after, drift: false })
 const hasImage = (version: string) => `node.labels.swarmdeck.app.${version}==1`
@@ -42,4 +42,13 @@ test.each([
   const drift = ['image', 'placement.constraints', 'deploy.labels.com.docker.stack.image']
   expect(withoutImageFields(drift, image)).toEqual(expected)
   expect(withoutImageFields(drift.slice(1), image)).toEqual(drift.slice(1))
+})
+
+test.each([
+  [['failed', 'rolledBack'], true],
+  [['failed', 'converged'], false],
+  [[], false],
+] as const)('after the outcomes %j, a build has only failed: %s', (outcomes, expected) => {
+  const releases = outcomes.map((outcome) => ({ outcome, builds: ['a'] }))
+  expect(hasOnlyFailedDeploys('a', [...releases, { outcome: 'converged', builds: ['b'] }])).toBe(expected)
 })

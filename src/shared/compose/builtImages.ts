@@ -27,7 +27,7 @@ export const describeBuild = (code: Code = {}): string =>
   `built from ${formatCode({ ...code, subject: '' }) || 'source'}`
 
 /** A stack's revision or an app's version. */
-export type Release = Code & Pick<StackRevision, 'builds' | 'live'>
+export type Release = Code & Pick<StackRevision, 'builds' | 'live'> & Partial<Pick<StackRevision, 'outcome'>>
 
 export const listAppReleases = (labels: Readonly<Record<string, string>>): Release[] =>
   readAppRecord(labels)?.versions.map(({ commit, image }) => ({ commit, builds: [image] })) ?? []
@@ -44,6 +44,11 @@ export function describeBuiltImage(image: string, releases: readonly Release[]):
   return users.length > 0 || isBuiltImage(start)
     ? describeBuild(users.find(({ live }) => live) ?? users[0])
     : undefined
+}
+
+export function hasOnlyFailedDeploys(image: string, releases: readonly Release[]): boolean {
+  const users = releases.filter(({ builds }) => builds?.includes(image))
+  return users.length > 0 && users.every(({ outcome }) => outcome === 'failed' || outcome === 'rolledBack')
 }
 
 /** Describes a service's changed image by its commit, and omits the fields that only follow the image. */

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { withCommits } from '../../../shared/compose/builtImages.ts'
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
+import { withCommits, hasOnlyFailedDeploys } from '../../../shared/compose/builtImages.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { isJob } from '../../../shared/model/swarm/service.ts'
@@ -151,6 +152,8 @@ export function rollbackPreview(
           (field) => !field.name.startsWith('platforms.'),
         )
   const changed = withCommits(fields, context.releases ?? [])
+  const isFailed =
+    imageOf(previous) !== imageOf(current) && hasOnlyFailedDeploys(imageOf(previous), context.releases ?? [])
   const scalesToZero = replicasOf(previous) === 0 && replicasOf(current) !== 0
   return {
     title: `Roll ${name} back?`,
@@ -166,6 +169,15 @@ export function rollbackPreview(
               'Edit the service instead of rolling it back.',
             ),
           ]),
+      ...(isFailed
+        ? [
+            consequence(
+              'bad',
+              'The deploy of the previous version failed.',
+              'Choose an earlier image instead.',
+            ),
+          ]
+        : []),
       ...(scalesToZero
         ? [
             consequence(
