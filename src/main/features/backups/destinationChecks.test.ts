@@ -88,7 +88,9 @@ test('a dead destination and its failed rule are one alert, which ends when the 
 })
 
 test('a failed backup does not hide a missing passphrase', () => {
-  expect(setup(null, true).check(FAILED)).toMatchObject({ text: 'The backup passphrase of offsite is missing' })
+  expect(setup(null, true).check(FAILED)).toMatchObject({
+    text: 'The backup passphrase of offsite is missing',
+  })
 })
 
 test('removing the failed rule is not a recovery', () => {

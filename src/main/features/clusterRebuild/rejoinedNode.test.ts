@@ -59,6 +59,7 @@ test.each([true, false])(
     expect(remedies).toMatchObject([{ kind: 'node.labels', node: 'new', labels }])
     expect(offers()).toEqual([...(isListed ? ['Remove old entry'] : []), 'Copy labels'])
     former.copiedLabels.push('db')
+    former.labels = { ...former.labels, 'swarmdeck.app.shop_build.0123456789ab': '1' } as typeof labels
     expect(offers()).not.toContain('Copy labels')
     for (const reference of ['old', 'node3']) {
       expect(() => findLostData(reference, state, [])).toThrow('node3 is still running.')

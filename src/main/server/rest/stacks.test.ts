@@ -85,6 +85,7 @@ describe('POST /api/swarm/deploy-stack', () => {
       'actions.get',
     ])
     expect(calls[1]?.input).toEqual({
+      adopt: true,
       pull: false,
       connectionId: 'only',
       stack: 'shop',

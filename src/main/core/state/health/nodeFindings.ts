@@ -1,5 +1,6 @@
 // Reports nodes that are down, drained or paused, or that run different Docker versions.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { imageLabelPrefix } from '../../../../shared/swarm/imageConstraint.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { areManagersUnknown } from '../staleRaftAddress.ts'
 import { finding, type Finding } from './finding.ts'
@@ -95,7 +96,8 @@ function checkFormerLabels(node: SwarmNode, { dataFacts, asOf }: ClusterState): 
   const missing = (dataFacts?.formerNodes ?? [])
     .filter(({ successor, hasData }) => successor === id && hasData)
     .flatMap((old) => Object.entries(old.labels).filter(([key]) => !old.copiedLabels?.includes(key)))
-    .filter(([key]) => !Object.hasOwn(labels, key))
+    // The labels of built images are not the user's, and the node may no longer have those images.
+    .filter(([key]) => !Object.hasOwn(labels, key) && !key.startsWith(imageLabelPrefix))
   if (missing.length === 0) return []
   return [
     finding({

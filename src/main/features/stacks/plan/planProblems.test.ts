@@ -271,7 +271,7 @@ describe('a local network with the same name', () => {
     ['if another node’s project is replaced', { ...onManager, ...replacing('node2') }, '', 'error'],
     ['if another project is replaced', { ...onManager, ...replacing('node1', 'blog') }, '', 'error'],
   ])('%s', (_, context, pin, severity) => {
-    const hint = expect.stringContaining('Convert to a stack…')
+    const hint = expect.stringContaining('convert the project')
     expect(check(context, pin)).toMatchObject(severity ? [{ code: 'plan.nameTaken', severity, hint }] : [])
   })
 

@@ -205,7 +205,7 @@ test('changed files fail the deploy until the user chooses whether the volume ge
     {
       severity: 'error',
       code: 'plan.volumeStale',
-      choices: [
+      fixes: [
         { id: 'folders.site', way: 'update' },
         { id: 'folders.site', way: 'keep' },
       ],

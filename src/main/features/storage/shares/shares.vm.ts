@@ -5,6 +5,7 @@ import {
   type ShareInput,
   type ShareTest,
 } from '../../../../shared/model/data/networkShare.ts'
+import { runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
 import type { LabApp } from '../../../../testing/lab/labApp.ts'
 import {
   addExport,
@@ -74,6 +75,20 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
     const share = { ...validShare, path: '/srv/readonly', version: '3' } as const
     expect(outcomes(await testShare(share))).toEqual(['read-only'])
     expect(outcomes(await testShare({ ...share, readOnly: true }))).toEqual(['ok'])
+  })
+
+  it('says that a volume’s folder cannot be created on a read-only export', async () => {
+    const options = { type: 'nfs', device: ':/srv/readonly/new', o: `addr=${nfsServer},nfsvers=3,nolock` }
+    const action = {
+      kind: 'volume.create',
+      name: 'new',
+      nodes: ['node1'] as string[],
+      options,
+      image,
+      createFolder: true,
+    } as const
+    const result = await runToSuccess(lab, action).catch((error: unknown) => String(error))
+    expect(result).toContain('cannot be created (Read-only file system)')
   })
 
   it('reports a missing folder, and creates it only on request', async () => {
