@@ -270,6 +270,10 @@ export function startTerminal(
   head: Buffer,
 ): void {
   socket.on('error', () => socket.destroy())
+  // Since Node.js 26, the request has the body. In an older Electron, the body precedes the input.
+  const bodyBytes =
+    Number.parseInt(process.versions.node, 10) < 26 ? Number(request.headers['content-length'] ?? 0) : 0
+  request.resume()
   const attached = /\/containers\/([^/]+)\/attach/.exec(request.url ?? '')?.[1]
   if (attached !== undefined) return holdDebugContainer(attached, socket)
   const id = /\/exec\/([^/]+)\/start$/.exec(request.url ?? '')?.[1] ?? ''
@@ -279,7 +283,7 @@ export function startTerminal(
     socket.write(UPGRADE_RESPONSE)
     socket.on('data', (chunk: Buffer) => chunks.push(chunk))
     socket.once('end', () => {
-      const input = Buffer.concat(chunks).subarray(Number(request.headers['content-length'] ?? 0))
+      const input = Buffer.concat(chunks).subarray(bodyBytes)
       execFileScript(cluster, exec, input).then(
         (frames) => socket.end(frames),
         () => socket.destroy(),
@@ -324,8 +328,7 @@ export function startTerminal(
     print: (text) => void socket.write(text),
     onEnd,
   })
-  // Skip the request body, which precedes the terminal input.
-  let remainingBytes = Number(request.headers['content-length'] ?? 0)
+  let remainingBytes = bodyBytes
   const onData = (chunk: Buffer): void => {
     const typed = chunk.subarray(Math.min(remainingBytes, chunk.length))
     remainingBytes -= chunk.length - typed.length
