@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
 import { logQuery } from '../../shared/contract/logs.ts'
+import { toBeforeChoice } from '../../shared/compose/beforeCommands.ts'
 import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
 import { domainChanges, domainOptions, type DomainChanges } from '../../shared/compose/projectDomains.ts'
@@ -36,6 +37,13 @@ function parseDomains(values: readonly string[], invalid: (message: string) => E
     changes.set(service, { ...earlier, domains: all, ...(port && { port: Number(port) }) })
   }
   return Object.fromEntries(changes)
+}
+
+function parseBefore(value: string, invalid: (message: string) => Error) {
+  const [, service, command] = /^([\w.-]+)=(.*\S.*)$/s.exec(value) ?? []
+  if (service === undefined || command === undefined)
+    throw invalid("--before needs a service and a command, as in web='./manage.py migrate' or web=none.")
+  return Object.entries(toBeforeChoice(service, command === 'none' ? null : command))
 }
 
 /** Works on invalid command lines too, so that a usage error can be reported as JSON. */
@@ -188,6 +196,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
       ),
     ),
     domains: parse('--domain', domainChanges, parseDomains(allValues('domain'), invalid)),
+    before: Object.fromEntries(allValues('before').flatMap((value) => parseBefore(value, invalid))),
     email: parse('--email', domainOptions.shape.email, lastValue('email')),
     registry: lastValue('registry'),
     buildOn: lastValue('build-on'),

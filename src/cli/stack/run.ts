@@ -1,11 +1,20 @@
 // Runs a command in a temporary task of a deployed service.
 import type { OneOffRequest } from '../../main/features/oneOffTasks/index.ts'
+import { formatErrorAdvice } from './formatAdvice.ts'
 import { AppError } from '../../shared/errors.ts'
 import { shellWords } from '../../shared/text/shellWords.ts'
 import { parseCommandInput, runInTask } from './exec.ts'
 import { findService } from './findServices.ts'
 import type { Session } from './session.ts'
 import { INTERRUPTED_EXIT_CODE } from './terminal.ts'
+
+function explainFirstDeploy(error: unknown): never {
+  if (!(error instanceof AppError && error.code === 'engine.notFound')) throw error
+  const advice =
+    "run uses the deployed image. To run a migration before a service starts, also in the first deploy, use swarmdeck up --before SERVICE='COMMAND'."
+  const data = error.toData()
+  throw AppError.fromData({ ...data, hint: `${formatErrorAdvice(data)}\n${advice}` })
+}
 
 /** Returns the command's exit code. */
 export async function runOneOff(session: Session): Promise<number> {
@@ -14,7 +23,7 @@ export async function runOneOff(session: Session): Promise<number> {
   if ('problem' in given) throw new AppError('input.invalid', `--entrypoint: ${given.problem}`, { hint: '' })
   const words = [...given.words, ...options.command]
   parseCommandInput(session, options.entrypoint === undefined ? ['sh', ...words] : words)
-  const { id: serviceId } = await findService(session)
+  const { id: serviceId } = await findService(session).catch(explainFirstDeploy)
   const deadline = session.startDeadline()
   let status = ''
   const onStatus = (text: string) => {

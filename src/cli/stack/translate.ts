@@ -32,6 +32,7 @@ export async function translate(
     ...project.choices,
     ...(registry !== undefined && { [REGISTRY_CHOICE]: { text: registry === 'none' ? '' : registry } }),
     ...(buildOn !== undefined && { [BUILD_NODE_CHOICE]: { text: buildOn === 'auto' ? '' : buildOn } }),
+    ...options.before,
     ...Object.fromEntries(chosen),
   }
   const { source, adaptations, problems } = await client.stacks.adapt(

@@ -14,7 +14,7 @@ const OTHER_IMAGES =
 export const BROKER_IMAGES =
   /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 /** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */
-const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
+export const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 
 export const isDatabaseImage = ({ image, labels }: ImageAndLabels): boolean =>
   databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(baseImageOf(image, labels))

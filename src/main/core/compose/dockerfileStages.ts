@@ -19,6 +19,8 @@ export interface DockerfileStages {
   readonly usedImages: readonly string[]
   /** True if the Dockerfile replaces the base image's `ENTRYPOINT` or `CMD`. */
   readonly hasOwnCommand: boolean
+  /** True if the Dockerfile has an `ENTRYPOINT`, but no `CMD`. */
+  readonly hasOnlyEntrypoint: boolean
   readonly hasHealthCheck: boolean
   readonly hasUser: boolean
   /** The TCP ports of `EXPOSE`. */
@@ -33,8 +35,8 @@ interface Stage {
   readonly needs: Stage[]
   readonly copies: Omit<DockerfileCopy, 'isUsed'>[]
   readonly ports: number[]
+  readonly commandKeywords: Set<string>
   workdir: string | null
-  hasOwnCommand: boolean
   hasHealthCheck: boolean
   hasUser: boolean
 }
@@ -77,12 +79,12 @@ export function readDockerfileStages(
         copies: [],
         ports: [...(parent?.ports ?? [])],
         workdir: parent?.workdir ?? null,
-        hasOwnCommand: parent?.hasOwnCommand ?? false,
+        commandKeywords: new Set(parent?.commandKeywords),
         hasHealthCheck: parent?.hasHealthCheck ?? false,
         hasUser: parent?.hasUser ?? false,
       })
     } else if (stage && keyword === 'WORKDIR') stage.workdir = resolvePath(stage.workdir, operands[0])
-    else if (stage && (keyword === 'ENTRYPOINT' || keyword === 'CMD')) stage.hasOwnCommand = true
+    else if (stage && (keyword === 'ENTRYPOINT' || keyword === 'CMD')) stage.commandKeywords.add(keyword)
     else if (stage && keyword === 'HEALTHCHECK') stage.hasHealthCheck = operands[0]?.toUpperCase() !== 'NONE'
     else if (stage && keyword === 'USER') stage.hasUser = !/^(root|0)\b/.test(operands[0] ?? '')
     else if (stage && keyword === 'EXPOSE')
@@ -107,7 +109,8 @@ export function readDockerfileStages(
   return {
     baseImage: built.baseImage,
     usedImages: [...used].map(({ baseImage }) => baseImage),
-    hasOwnCommand: built.hasOwnCommand,
+    hasOwnCommand: built.commandKeywords.size > 0,
+    hasOnlyEntrypoint: [...built.commandKeywords].join() === 'ENTRYPOINT',
     hasHealthCheck: built.hasHealthCheck,
     hasUser: built.hasUser,
     ports: built.ports,

@@ -48,11 +48,12 @@ const AGE_SCRIPT =
 /**
  * Builds a port check for a server whose ports are only a guess. It delays the server's first request, but never
  * stops it: another port also passes after a while, and after `limitS` seconds, the check always passes.
+ * @param first commands that run before the ports are checked
  */
-export function buildStartupCheck(ports: readonly number[], limitS: number): HealthCheck {
+export function buildStartupCheck(ports: readonly number[], limitS: number, first = ''): HealthCheck {
   // Docker's DNS server listens on 127.0.0.11 in every container.
   const otherPort = `case "$at $state" in 0B00007F:*) ;; *" 0A") [ $age -lt ${OTHER_PORT_AFTER_S} ] || exit 0 ;; esac; `
-  const script = `${AGE_SCRIPT}; [ $age -lt ${limitS} ] || exit 0; ${portCheckScript(ports, otherPort)}`
+  const script = `${AGE_SCRIPT}; [ $age -lt ${limitS} ] || exit 0; ${first}${portCheckScript(ports, otherPort)}`
   // CMD-SHELL would use the image's SHELL.
   return { Test: ['CMD', '/bin/sh', '-c', script], StartPeriod: (limitS + 10) * SECOND_NS }
 }

@@ -16,7 +16,7 @@ import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { withoutBuildNames } from './build/nameBuilds.ts'
 import { mergeStackFiles } from './files/mergeStackFiles.ts'
-import { translateProject } from './files/translateProject.ts'
+import { readLatestCommands, translateProject } from './files/translateProject.ts'
 import type { StackTools } from './stackTools.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'editService' | 'readFolder' | 'readGit'>
@@ -31,7 +31,8 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       const { info, nodes } = await clusters.get(connectionId).feed.synced(signal)
       await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
       const [last, ...earlier] = stacks.revisions.list(info?.swarmId ?? '', stack)
-      const stored = last && project === undefined ? readProjectRecord(last.document.source)?.choices : {}
+      const record = last && project === undefined ? readProjectRecord(last.document.source) : null
+      const stored = last && record && { ...record.choices, ...readLatestCommands([last, ...earlier]) }
       const isUsersComputer = source.origin !== undefined || caller.via === 'desktop'
       const options = {
         stack,

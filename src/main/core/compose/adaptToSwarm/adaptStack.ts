@@ -19,6 +19,7 @@ import {
 } from './ruleContext.ts'
 import { keepConversion } from './service/adoptedConversion.ts'
 import { keepAnonymousData } from './service/anonymousData.ts'
+import { addBeforeCommands } from './service/beforeCommand.ts'
 import { recordBuild } from './service/build.ts'
 import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
@@ -120,6 +121,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
   )
   translateServices(top)
   translateTopLevel(top)
+  addBeforeCommands(top)
   addPortRelay(stack)
   recordProject(top, variables, alwaysPulled)
 

@@ -29,7 +29,7 @@ export async function fetchNewestFiles(
   const fetched = translate?.(committed) ?? committed
   const isSameCommit = fetched.git.commit === deployed.git.commit && location.path === deployed.git.path
   const original = isSameCommit ? committed : await readMergeBase(deployed.git, location.url, git, signal)
-  const earlier = original && (translate?.(original) ?? original)
+  const earlier = original && (translate?.(original, { isBase: true }) ?? original)
   const generated = translate ? setAsideGenerated(deployed, earlier ?? fetched) : undefined
   const edited = generated?.source ?? deployed
   const paths = new Set(fetched.files.map((file) => file.path))

@@ -1,9 +1,10 @@
 // Translates a Compose project into stack files, and translates its later versions with the same choices.
 import { isScalar, type YAMLMap } from 'yaml'
 import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
+import { listBeforeCommands } from '../../../../shared/compose/beforeCommands.ts'
 import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dropKey, mapIn, seqIn } from '../../../../shared/yaml/yamlNodes.ts'
@@ -24,28 +25,48 @@ export function translateProject(source: StackSource, options: AdaptOptions): Ad
   return { ...result, source: { ...result.source, git } }
 }
 
-export type Translate = (committed: GitSource) => GitSource
+/** A rollback restores an older record, but must not change the commands before later releases. */
+export function readLatestCommands(history: readonly StoredRevision[]): AdaptChoices {
+  for (const { source, restores } of history.map(({ document }) => document)) {
+    if (restores !== undefined || !source.files.some(({ text }) => text.includes('.before'))) continue
+    const { choices = {} } = readProjectRecord(source) ?? {}
+    const commands = listBeforeCommands(choices)
+    if (commands.length > 0)
+      return Object.fromEntries(
+        Object.entries(choices).filter(([key]) => commands.some(({ id }) => key.startsWith(id))),
+      )
+  }
+  return {}
+}
+
+/** A merge base gets the revision's own choices, so that a later command does not count as an edit. */
+export type Translate = (committed: GitSource, options?: { readonly isBase: boolean }) => GitSource
 
 /** Returns null if the revision is an ordinary stack. */
 export function createTranslator(
-  { revision, document: { source } }: StoredRevision,
+  last: StoredRevision,
   { variables, shares }: Pick<StackTools, 'variables' | 'shares'>,
   earlier: readonly StoredRevision[] = [],
 ): Translate | null {
+  const { revision, document } = last
+  const { source } = document
   const record = readProjectRecord(source)
   if (record === null) return null
   const env = { ...variables.getKnown(revision.id) }
   const options = {
     stack: revision.stack,
-    choices: record.choices,
     env,
     shares: shares.list(),
     isLocal: record.local,
     deployed: source,
-    earlier: earlier.map(({ document }) => document.source),
+    earlier: earlier.map((each) => each.document.source),
   }
-  return (committed) => {
-    const translated = translateProject({ ...committed, profiles: source.profiles }, options).source
+  return (committed, { isBase } = { isBase: false }) => {
+    const choices = { ...record.choices, ...(!isBase && readLatestCommands([last, ...earlier])) }
+    const translated = translateProject(
+      { ...committed, profiles: source.profiles },
+      { ...options, choices },
+    ).source
     return { ...translated, git: translated.git ?? committed.git }
   }
 }

@@ -1,5 +1,6 @@
 // The second phase of a plan: compares the requests with the observed swarm, and decides what the deploy changes.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { BEFORE_LABEL } from '../../../../shared/compose/beforeCommands.ts'
 import { findUnusedRelay } from '../../../../shared/network/portRelay.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -59,7 +60,8 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
   )
 
   const orphans = stackServices.filter((each) => !services.some(({ name }) => name === each.name))
-  const removed = options.prune ? orphans : findUnusedRelay(stack, orphans)
+  const generated = orphans.filter(({ labels }) => BEFORE_LABEL in labels)
+  const removed = options.prune ? orphans : [...findUnusedRelay(stack, orphans), ...generated]
   const keptOrphans = orphans.filter((each) => !removed.includes(each))
   const volumes = planVolumes({
     stack,

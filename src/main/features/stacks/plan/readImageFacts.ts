@@ -10,7 +10,7 @@ import type { PlannedPull } from '../build/planBuiltImages.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import type { ObservedSwarm } from './observeSwarm.ts'
 import type { ComparedService } from './planServices.ts'
-import { isSite, takesDefaults, type ImageFacts } from './sites.ts'
+import { isAwaitedDatabase, isSite, takesDefaults, type ImageFacts } from './sites.ts'
 import { containerOf, hasPortCheck } from './taskDefaults.ts'
 
 const TIMEOUT_MS = 15_000
@@ -46,10 +46,11 @@ export async function readImageFacts(
   const read = async (service: ComparedService): Promise<ImageFacts | null> => {
     const { key, name, spec, live, item, lookup } = service
     const requested = requests.services.find((each) => each.name === name)?.spec
-    const needsCheck = isSite(service, observed) && !containerOf(requested).Healthcheck?.Test
+    const isDatabase = isAwaitedDatabase(service, observed)
+    const needsCheck = (isDatabase || isSite(service, observed)) && !containerOf(requested).Healthcheck?.Test
     const isBuiltWorker = !isSite(service, observed) && record?.builds[key] !== undefined
-    if (!(needsCheck || isBuiltWorker) || !takesDefaults(service, observed) || (live && !item.restarts))
-      return null
+    const isAffected = isDatabase || takesDefaults(service, observed)
+    if (!(needsCheck || isBuiltWorker) || !isAffected || (live && !item.restarts)) return null
     const eligible = findEligibleNodes(name, spec, observed.nodes)
     const node = eligible.find(({ id }) => id === deps.state.info?.nodeId) ?? eligible[0]
     const nodes = record?.builds[key] ? built.reachable : node ? [node] : []

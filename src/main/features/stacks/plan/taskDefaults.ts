@@ -1,6 +1,7 @@
 // The default health check, init process and host name of a project's tasks. Changing one restarts the tasks.
 import { createHash } from 'node:crypto'
 import { ignoresStartInterval } from '../../../../shared/model/swarm/node.ts'
+import { STANDARD_PORTS } from '../../../../shared/databases/databasePorts.ts'
 import type { ContainerSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { stableStringify, withPath } from '../../../../shared/util/json.ts'
 import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
@@ -8,6 +9,7 @@ import { buildStartupCheck, isStartupCheck } from '../../images/index.ts'
 import { canonicalizeSpec, replicaCount } from '../../services/index.ts'
 import {
   canRunTwice,
+  isAwaitedDatabase,
   isPortCheckOff,
   isProxied,
   isSite,
@@ -30,6 +32,9 @@ const PORT_LIMIT_S = { proxied: 300, published: 120 }
 /** The entrypoints of the Node.js, PHP and Temurin images only run the command. Others, such as s6, may need to be PID 1. */
 const PLAIN_ENTRYPOINT = /^(|docker-entrypoint\.sh|docker-php-entrypoint|\/__cacert_entrypoint\.sh)$/
 const INIT_PROGRAM = /(^|[/\s])(\w*[_-]?init|systemd|s6-[\w-]+|tini|runsvdir)(\s|$)/
+/** During a recovery, PostgreSQL listens but rejects connections. Only then does this program exit with 1. */
+const POSTGRES_IS_READY =
+  'pg_isready -q -U "${POSTGRES_USER:-postgres}" -d template1; [ $? != 1 ] || exit 1; '
 const RABBITMQ_DATA = /^\/var\/lib\/rabbitmq(\/mnesia)?\/?$/
 
 export const containerOf = (spec: ServiceSpec | undefined): ContainerSpec =>
@@ -76,6 +81,7 @@ export const keepTaskDefaults = (service: ProjectService, facts: UpdateFacts): S
     : service.spec
 
 export function withTaskDefaults(service: ProjectService, facts: UpdateFacts): ServiceSpec {
+  if (isAwaitedDatabase(service, facts)) return withDatabaseCheck(service, facts)
   if (!takesDefaults(service, facts)) return service.spec
   const image = facts.images?.get(service.name)
   const kept = containerOf(keepTaskDefaults(service, facts))
@@ -85,6 +91,19 @@ export function withTaskDefaults(service: ProjectService, facts: UpdateFacts): S
   const Init = own.Init ?? (isSite(service, facts) ? undefined : needsInit)
   const Healthcheck = image || own.Healthcheck?.Test ? chooseCheck(service, image, facts) : kept.Healthcheck
   return withSettings(service, { Healthcheck, Init }, facts)
+}
+
+/** The official images open their port only after they have set up a new database. */
+function withDatabaseCheck(service: ProjectService, facts: UpdateFacts): ServiceSpec {
+  const [own, image] = [containerOf(service.spec), facts.images?.get(service.name)]
+  if (!image) return keepTaskDefaults(service, facts)
+  if (own.Healthcheck?.Test || image.check || !image.hasShell) return service.spec
+  const ports = new Set([...STANDARD_PORTS, ...(facts.record?.listensOn[service.key] ?? [])])
+  const interval = [...facts.state.nodes.values()].some(ignoresStartInterval)
+    ? { Interval: START_FIRST_PROBE_NS }
+    : { StartInterval: STOP_FIRST_PROBE_NS }
+  const check = buildStartupCheck([...ports], PORT_LIMIT_S.proxied, POSTGRES_IS_READY)
+  return withSettings(service, { ...own, Healthcheck: { ...check, ...interval } }, facts)
 }
 
 /** RabbitMQ stores its queues by host name, and Swarm gives each new task another name. */

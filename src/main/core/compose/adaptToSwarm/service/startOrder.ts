@@ -1,8 +1,10 @@
 // Translates a project's `depends_on` into the start order label, and sets up its migrations.
+import type { YAMLMap } from 'yaml'
 import {
   AFTER_LABEL,
   findCycle,
   formatStartOrder,
+  parseStartOrder,
   type Dependency,
 } from '../../../../../shared/compose/startOrder.ts'
 import { RUN_ONCE_LABEL } from '../../../../../shared/model/swarm/service.ts'
@@ -12,13 +14,15 @@ import {
   keyOf,
   mapIn,
   mapping,
+  plainOf,
   plainScalar,
   seqIn,
   setKey,
   textIn,
+  valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
-import { setAssignment } from './assignments.ts'
+import { setAssignment, toAssignments } from './assignments.ts'
 import { adaptHealthCheck } from './healthCheck.ts'
 
 const CONDITIONS: Readonly<Record<string, Dependency['condition']>> = {
@@ -113,6 +117,11 @@ export function adaptStartOrder(services: readonly RuleContext[], omitted: reado
   }
 }
 
+export function readAfterLabel(node: YAMLMap): Dependency[] {
+  const labels = new Map(toAssignments(plainOf(valueOf(mapIn(node, 'deploy'), 'labels'))))
+  return parseStartOrder(labels.get(AFTER_LABEL) ?? '') ?? []
+}
+
 function reportNeed({ stack }: RuleContext, { at }: Need, message: string, hint: string): void {
   stack.notes.push({
     severity: 'error',
@@ -123,7 +132,7 @@ function reportNeed({ stack }: RuleContext, { at }: Need, message: string, hint:
   })
 }
 
-function adaptMigration(context: RuleContext): void {
+export function adaptMigration(context: RuleContext): void {
   context.propose({
     key: 'restart',
     idSuffix: 'runOnce',

@@ -7,7 +7,6 @@ import {
   portCheckChoiceId,
   type ProjectRecord,
 } from '../../../../../shared/compose/projectRecord.ts'
-import { AFTER_LABEL, parseStartOrder } from '../../../../../shared/compose/startOrder.ts'
 import { BROKER_IMAGES, isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import {
   hasKey,
@@ -27,6 +26,7 @@ import { toAssignments } from './assignments.ts'
 import { buildContextOf, findBuiltDatabase, readStages } from './builtImage.ts'
 import { listHostNames } from './networking.ts'
 import { splitVolumeEntry } from './parseMount.ts'
+import { readAfterLabel } from './startOrder.ts'
 
 /** Must run after the binds are recorded, and before the mounts, names and configs are adapted. */
 export function findUpstreams(services: readonly RuleContext[]): ProjectRecord['upstreams'] {
@@ -36,8 +36,7 @@ export function findUpstreams(services: readonly RuleContext[]): ProjectRecord['
     const env = toAssignments(plainOf(valueOf(proxy.node, 'environment'))).map(
       ([name, value]) => [name, expandVariables(proxy, value ?? `\${${name}}`)] as const,
     )
-    const labels = new Map(toAssignments(plainOf(valueOf(mapIn(proxy.node, 'deploy'), 'labels'))))
-    const awaited = parseStartOrder(labels.get(AFTER_LABEL) ?? '')?.map(({ service }) => service)
+    const awaited = readAfterLabel(proxy.node).map(({ service }) => service)
     for (const { host, port, isCached } of listUpstreams(readProxyConfig(proxy), new Map(env))) {
       const server = byHost.get(host)?.service
       if (!server || server === proxy.service) continue
@@ -45,7 +44,7 @@ export function findUpstreams(services: readonly RuleContext[]): ProjectRecord['
       upstreams.set(server, {
         ports: [...new Set([...ports, port])],
         cachedBy: [...new Set([...cachedBy, ...(isCached ? [proxy.service ?? ''] : [])])],
-        ...((isNeededAtOnce || (isCached && !awaited?.includes(server))) && { isNeededAtOnce: true }),
+        ...((isNeededAtOnce || (isCached && !awaited.includes(server))) && { isNeededAtOnce: true }),
       })
     }
   }

@@ -1,0 +1,125 @@
+import { expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { toBeforeChoice } from '../../../../../shared/compose/beforeCommands.ts'
+import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
+import type { AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
+import { getPath, recordOf } from '../../../../../shared/util/json.ts'
+import { translateFiles } from '../../../../../testing/compose/translatedProject.ts'
+import { loadStack } from '../../loadStack.ts'
+
+const WEB = 'web: { build: . }'
+const DB = 'db: { image: "postgres:17" }'
+
+function translate(lines: string[], choices: AdaptChoices = toBeforeChoice('web', 'migrate'), files = {}) {
+  const text = `services:\n${lines.map((each) => `  ${each}\n`).join('')}networks: { back: {} }`
+  const { source } = translateFiles({ 'compose.yml': text, Dockerfile: 'FROM node', ...files }, { choices })
+  const services = recordOf(getPath(parse(source.files[0]?.text ?? ''), 'services'))
+  const order = Object.entries(services).flatMap(([name, service]) => {
+    const after = getPath(service, 'deploy', 'labels', 'swarmdeck.after')
+    return typeof after === 'string' ? [[name, after] as const] : []
+  })
+  return {
+    record: readProjectRecord(source),
+    job: recordOf(services['web-before']),
+    order: Object.fromEntries(order),
+    errors: loadStack(source).problems.flatMap(({ severity, message }) =>
+      severity === 'error' ? message : [],
+    ),
+  }
+}
+
+test.each(['mode: global', 'replicas: 3'])('copies a service with %s, without its address', (mode) => {
+  const { job, record, errors } = translate([
+    `web: { build: ., environment: [A=b], user: app, ports: ["80:80"], container_name: site, hostname: site,
+      networks: [back], labels: [traefik.enable=true, a=b], healthcheck: { test: check }, restart: always,
+      deploy: { ${mode}, resources: { reservations: { memory: 1g } } } }`,
+  ])
+  expect(job).toEqual({
+    image: 'swarmdeck.invalid/unbuilt',
+    command: ['migrate'],
+    environment: ['A=b'],
+    user: 'app',
+    networks: { back: {} },
+    healthcheck: { disable: true },
+    deploy: {
+      endpoint_mode: 'dnsrr',
+      labels: { 'swarmdeck.before': 'web', 'swarmdeck.run-once': 'true' },
+      resources: {},
+      restart_policy: { condition: 'none' },
+      update_config: { parallelism: 0, failure_action: 'continue' },
+    },
+  })
+  expect([record?.builds['web-before'], errors]).toEqual([record?.builds['web'], []])
+})
+
+test.each([
+  ['./manage.py migrate  --name "a b"', ['./manage.py', 'migrate', '--name', 'a b']],
+  ["python -c 'run(); $a'", ['python', '-c', 'run(); $$a']],
+  ['migrate && seed', ['sh', '-ec', 'migrate && seed']],
+  ['psql "$URL"', ['sh', '-ec', 'psql "$$URL"']],
+  ['A=b migrate', ['sh', '-ec', 'A=b migrate']],
+])('uses a shell only if %s needs it', (command, words) => {
+  const { job, record } = translate([WEB], toBeforeChoice('web', command))
+  expect([job['command'], record?.choices['services.web.before']?.text]).toEqual([words, command])
+})
+
+test.each([
+  ['', 'ENTRYPOINT ["/init.sh"]\nCMD ["serve"]', undefined, 'command'],
+  ['', 'ENTRYPOINT ["/init.sh"]\nCMD ["serve"]', 'off', 'entrypoint'],
+  ['', 'ENTRYPOINT ["/serve"]', undefined, 'entrypoint'],
+  ['command: serve', 'ENTRYPOINT ["/init.sh"]', undefined, 'command'],
+  ['entrypoint: /serve', 'CMD ["serve"]', undefined, 'entrypoint'],
+])('keeps an entrypoint only if it takes a command: %s %s %s', (more, lines, way, key) => {
+  const choices = { ...toBeforeChoice('web', 'migrate'), 'services.web.beforeEntrypoint': { way } }
+  const { job } = translate([`web: { build: ., ${more} }`], choices, { Dockerfile: `FROM node\n${lines}` })
+  expect({ command: job['command'], entrypoint: job['entrypoint'] }).toEqual({ [key]: ['migrate'] })
+})
+
+test('waits for the databases and migrations, and holds back the services with the same image', () => {
+  const { order } = translate([
+    'web: { build: ., depends_on: [api] }',
+    'api: { image: api, depends_on: [worker, queue] }',
+    'worker: { build: ., depends_on: { migrate: { condition: service_completed_successfully } } }',
+    'migrate: { build: . }',
+    'other: { build: other }',
+    'queue: { image: rabbitmq }',
+    'backup: { image: "postgres:17", command: backup }',
+    DB,
+  ])
+  expect(order).toEqual({
+    'web-before': 'db:started,migrate:completed,queue:started',
+    web: 'web-before:completed,api:started',
+    worker: 'web-before:completed,migrate:completed',
+    api: 'worker:started,queue:started',
+  })
+})
+
+test('runs two commands for one image in turn, under free names', () => {
+  const choices = { ...toBeforeChoice('web', 'a'), ...toBeforeChoice('worker', 'b') }
+  const lines = ['web: { image: app }', 'worker: { image: app }', 'web-before: { image: other }']
+  const both = 'worker-before:completed,web-before_2:completed'
+  expect(translate(lines, choices).order).toEqual({
+    web: both,
+    worker: both,
+    'worker-before': 'web-before_2:completed',
+  })
+})
+
+test('starts nginx after its upstream', () => {
+  const proxy = 'proxy: { image: nginx, volumes: ["./site.conf:/etc/nginx/conf.d/site.conf:ro"] }'
+  const { order } = translate([WEB, proxy], undefined, { 'site.conf': 'proxy_pass http://web:8000;' })
+  expect(order['proxy']).toBe('web:started')
+})
+
+test.each([
+  ['app', 'migrate', ['The project has no service app.']],
+  ['db', 'psql', ['db is a database, so no command can use it before it starts.']],
+  ['web', ' ', ['The command is empty.']],
+  ['web', 'echo "a', ['The closing quote (") is missing.']],
+  ['app', null, []],
+  ['debug', 'migrate', []],
+])('adds no service for %s=%s', (service, command, messages) => {
+  const lines = [WEB, DB, 'debug: { build: ., profiles: [debug] }']
+  const { errors, order } = translate(lines, toBeforeChoice(service, command))
+  expect([errors, order]).toEqual([messages, {}])
+})

@@ -1,0 +1,174 @@
+// Generates a migration service for each command that must run before a release. It copies the translated service,
+// so that both get the same image, variables and storage.
+import { isDeepStrictEqual } from 'node:util'
+import { isMap, type YAMLMap } from 'yaml'
+import { BEFORE_LABEL, listBeforeCommands } from '../../../../../shared/compose/beforeCommands.ts'
+import { FILES_LABEL_PREFIX } from '../../../../../shared/compose/folderVolumes.ts'
+import { AFTER_LABEL, formatStartOrder, type Dependency } from '../../../../../shared/compose/startOrder.ts'
+import { shellWords } from '../../../../../shared/text/shellWords.ts'
+import {
+  ensureMap,
+  hasKey,
+  list,
+  mapIn,
+  plainOf,
+  quoted,
+  setKey,
+  textsOf,
+  valueOf,
+} from '../../../../../shared/yaml/yamlNodes.ts'
+import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { uniqueName } from '../generatedNames.ts'
+import { createRuleContext, dropPath, imageOf, type RuleContext } from '../ruleContext.ts'
+import { setAssignment, toAssignments } from './assignments.ts'
+import { readStages } from './builtImage.ts'
+import { networksOf } from './networking.ts'
+import { runsDatabaseServer } from './setupServices.ts'
+import { adaptMigration, readAfterLabel } from './startOrder.ts'
+
+/** The migration runs beside the old version, so a reservation could leave it without a node. */
+const SERVER_KEYS = `ports expose hostname labels command deploy.labels deploy.mode deploy.replicas
+  deploy.rollback_config deploy.resources.reservations deploy.placement.max_replicas_per_node`.split(/\s+/)
+
+/** Must run after all other rules for services, volumes, secrets and configs. */
+export function addBeforeCommands(top: RuleContext): void {
+  const { stack } = top
+  for (const { id, service, command } of listBeforeCommands(stack.choices)) {
+    const source = stack.services.get(service)
+    const args = toArguments(command ?? '')
+    const problem =
+      source === undefined
+        ? `The project has no service ${service}`
+        : runsDatabaseServer(source)
+          ? `${service} is a database, so no command can use it before it starts`
+          : args.problem
+    const isRefused = command !== null && problem !== undefined
+    top.propose({
+      id,
+      key: 'command',
+      effect: isRefused ? 'refused' : 'changed',
+      title: isRefused
+        ? problem
+        : `${command === null ? 'No' : 'A'} command runs before each release of ${service}`,
+      reason: isRefused ? `Change or remove the command that runs before each release of ${service}.` : '',
+      switchable: false,
+      ways: [
+        { id: 'run', label: 'Run the command' },
+        { id: 'none', label: 'Remove the command' },
+      ],
+      report: () => (isRefused ? ['error', 'beforeCommand'] : undefined),
+    })
+    if (source && !problem && isDeployed(source)) addMigration(source, id, args.words)
+  }
+}
+
+const isDeployed = ({ stack, service }: RuleContext): boolean =>
+  hasKey(mapIn(stack.root, 'services'), service ?? '')
+
+/** Only shell syntax gets a shell, because some images have none. */
+function toArguments(command: string): { readonly words: readonly string[]; readonly problem?: string } {
+  if (command.trim() === '') return { words: [], problem: 'The command is empty' }
+  const unquoted = command.trim().replaceAll(/'[^']*'|"[^"$`\\]*"/g, '')
+  if (/[$&|;<>()`*?~#\n]|^\w+=/.test(unquoted)) return { words: ['sh', '-ec', command] }
+  const parsed = shellWords(command)
+  return 'problem' in parsed ? { words: [], problem: parsed.problem.replace(/\.$/, '') } : parsed
+}
+
+function addMigration(source: RuleContext, id: string, words: readonly string[]): void {
+  const { stack } = source
+  const [key, node] = [source.service ?? '', source.node.clone()]
+  if (!isMap(node)) return
+  const name = uniqueName(stack.root, 'services', `${key}-before`, (each) => stack.services.has(each))
+  const job = createRuleContext(stack, { path: `services.${name}`, service: name, node })
+  for (const path of SERVER_KEYS) dropPath(job, ...path.split('.'))
+  for (const network of networksOf(node)) dropPath(job, 'networks', network, 'aliases')
+  // These labels make the command run again if only a mounted folder's code has changed.
+  for (const [label, value] of toAssignments(plainOf(valueOf(source.node, 'labels'))))
+    if (label.startsWith(FILES_LABEL_PREFIX)) setAssignment(node, 'labels', label, value ?? '')
+  setKey(
+    node,
+    keepsEntrypoint(source, id) ? 'command' : 'entrypoint',
+    list(words.map((word) => quoted(escapeDollars(word)))),
+  )
+  setKey(ensureMap(node, 'deploy'), 'endpoint_mode', quoted('dnsrr'))
+  setAssignment(ensureMap(node, 'deploy'), 'labels', BEFORE_LABEL, key)
+  adaptMigration(job)
+  stack.services.set(name, job)
+  orderMigration(job, source)
+
+  setKey(ensureMap(stack.root, 'services'), name, node)
+  stack.runOnce.add(name)
+  const [build, { sources }] = [stack.builds.get(key), stack.mountRecord]
+  if (build) stack.builds.set(name, build)
+  if (sources[key]) sources[name] = sources[key]
+}
+
+/** An entrypoint that gets no command is the server itself, and would never exit. */
+function keepsEntrypoint(source: RuleContext, id: string): boolean {
+  const has = (key: string) => textsOf(valueOf(source.node, key)).length > 0
+  const isServer = !has('command') && (has('entrypoint') || readStages(source)?.hasOnlyEntrypoint)
+  return source.propose({
+    id: `${id}Entrypoint`,
+    key: 'entrypoint',
+    effect: 'changed',
+    title: ({ on }) => `The command before each release ${on ? 'is passed to' : 'replaces'} the entrypoint`,
+    reason: 'An entrypoint script may set variables that the command needs, or may ignore the command.',
+    switchable: false,
+    ways: [
+      { id: 'on', label: 'Pass it to the entrypoint' },
+      { id: 'off', label: 'Replace the entrypoint' },
+    ],
+    way: isServer ? 'off' : 'on',
+    noOpOption: 'off',
+  }).on
+}
+
+/** The services with the source's image wait for the migration, and it waits for their dependencies and databases. */
+function orderMigration(job: RuleContext, source: RuleContext): void {
+  const { services, builds, runOnce, upstreams } = source.stack
+  const all = [...services.values()].filter(isDeployed)
+  const nameOf = ({ service }: RuleContext) => service ?? ''
+  const imageKey = (each: RuleContext) => builds.get(nameOf(each)) ?? imageOf(each)
+  const released = all.filter(
+    (each) =>
+      each === source ||
+      (isDeepStrictEqual(imageKey(each), imageKey(source)) &&
+        !runOnce.has(nameOf(each)) &&
+        !runsDatabaseServer(each)),
+  )
+  const listNeeds = (start: readonly RuleContext[]): Dependency[] => {
+    const [queue, needs] = [new Set(start), new Map<string, Dependency>()]
+    for (const { node } of queue)
+      for (const need of readAfterLabel(node)) {
+        needs.set(need.service, need)
+        queue.add(services.get(need.service) ?? source)
+      }
+    return [...needs.values()]
+  }
+  const isOrWaitsFor = (each: RuleContext, others: readonly RuleContext[]) =>
+    others.some(
+      (other) => other === each || listNeeds([each]).some(({ service }) => service === other.service),
+    )
+  const databases = all
+    .filter(runsDatabaseServer)
+    .map((each) => ({ service: nameOf(each), condition: 'started' as const }))
+  addNeeds(
+    job.node,
+    [...databases, ...listNeeds(released)].filter(
+      ({ service }) => !isOrWaitsFor(services.get(service) ?? source, released),
+    ),
+  )
+  for (const each of released) addNeeds(each.node, [{ service: nameOf(job), condition: 'completed' }])
+  // nginx exits while its upstream does not exist.
+  for (const each of released)
+    for (const proxy of all)
+      if (upstreams[nameOf(each)]?.cachedBy.includes(nameOf(proxy)) && !isOrWaitsFor(each, [proxy]))
+        addNeeds(proxy.node, [{ service: nameOf(each), condition: 'started' }])
+}
+
+/** An existing dependency keeps its condition. */
+function addNeeds(node: YAMLMap, needs: readonly Dependency[]): void {
+  const all = new Map([...needs, ...readAfterLabel(node)].map((need) => [need.service, need]))
+  if (all.size > 0)
+    setAssignment(ensureMap(node, 'deploy'), 'labels', AFTER_LABEL, formatStartOrder([...all.values()]))
+}
