@@ -44,7 +44,7 @@ test('runs the command in each release, until it is removed', async () => {
   expect(await run(1, 'run web migrate', web())).toMatch(/There is no stack[^]*up --before/)
   const first = await run(0, BEFORE, web(), db())
   expect(first).toMatch(/db created[^]*web-before completed[^]*web created/)
-  expect(first).not.toContain('Warning')
+  expect(first).not.toMatch(/Warning|health check/)
   const database = await readTask('db')
   expect(database?.ContainerSpec?.Healthcheck?.Test?.at(-1)).toContain('pg_isready')
   expect(await run(0, 'up', web(), db())).toContain('No changes')
@@ -118,4 +118,24 @@ test.each([
   expect(job?.ContainerSpec?.Mounts).toEqual(source?.ContainerSpec?.Mounts)
   expect(await run(0, 'up', web('1.28', mount), db())).not.toContain('Warning')
   expect(await run(0, 'up --before web=none', web('1.28', mount), db())).not.toContain('Warning')
+})
+
+test.each(['replicas: 3', 'mode: global'])(
+  'deploys a service with %s and volumes on several nodes',
+  async (mode) => {
+    const { run } = await start(3)
+    const more = `volumes: ["media:/media", /data], deploy: { ${mode} }`
+    for (const tag of ['1.27', '1.28']) {
+      const output = await run(0, BEFORE, web(tag, more))
+      expect(output).toContain('web-before completed')
+      expect(output).not.toMatch(/(Warning|at risk).*web-before/)
+    }
+  },
+)
+
+test('does not take the command of a database’s client for a database', async () => {
+  const { run, readTask } = await start()
+  const client = 'web: { image: "postgres:17", restart: always, command: [sleep, infinity] }'
+  expect(await run(0, BEFORE, client, db())).not.toContain('Warning')
+  expect((await readTask('web'))?.ContainerSpec?.Healthcheck).toBeUndefined()
 })

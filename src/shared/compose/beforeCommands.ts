@@ -6,15 +6,19 @@ export const BEFORE_LABEL = 'swarmdeck.before'
 
 export const beforeChoiceId = (service: string): string => `services.${service}.before`
 
+export const findBeforeService = (choiceId: string): string | undefined =>
+  /^services\.([\w.-]+)\.before$/.exec(choiceId)?.[1]
+
 /** A removed command stays recorded, so that a rollback cannot bring it back. */
 export const toBeforeChoice = (service: string, command: string | null): AdaptChoices => ({
   [beforeChoiceId(service)]: command === null ? { way: 'none' } : { way: 'run', text: command },
 })
 
-/** The command is null if it was removed. */
-export const listBeforeCommands = (choices: AdaptChoices = {}) =>
-  Object.entries(choices).flatMap(([id, { way, text = '' }]) => {
-    // The ID of a mount's choice has its target path.
-    const [, service] = /^services\.([\w.-]+)\.before$/.exec(id) ?? []
-    return service === undefined ? [] : { id, service, command: way === 'none' ? null : text }
-  })
+/** By service, without the removed commands. */
+export const readBeforeCommands = (choices: AdaptChoices = {}): Map<string, string> =>
+  new Map(
+    Object.entries(choices).flatMap(([id, { way, text = '' }]) => {
+      const service = findBeforeService(id)
+      return service === undefined || way === 'none' ? [] : [[service, text] as const]
+    }),
+  )

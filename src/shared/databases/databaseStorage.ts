@@ -1,6 +1,7 @@
 // Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
 import { BASE_IMAGE_LABEL } from './baseImage.ts'
+import { BEFORE_LABEL } from '../compose/beforeCommands.ts'
 import { optionValue, runsOnlyClients, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/data/databaseStorage.ts'
@@ -210,7 +211,7 @@ export function databaseStorage(
   const { Image, Env, Command, Args, Mounts, Configs, Secrets } = data.TaskTemplate.ContainerSpec
   const image = baseImageOf(Image, data.Labels)
   const kind = databaseKindOf(image, data.Labels ?? {})
-  if (kind === null) return null
+  if (kind === null || BEFORE_LABEL in (data.Labels ?? {})) return null
   const mounts = (Mounts ?? []).map(({ Type, Source, Target }) => ({
     type: Type ?? 'bind',
     source: cleanSource(Source ?? ''),

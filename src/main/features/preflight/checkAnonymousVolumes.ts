@@ -1,5 +1,6 @@
 // Warns about data in anonymous volumes, because each new task gets new ones. `checkDatabaseMount` covers databases.
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { BEFORE_LABEL } from '../../../shared/compose/beforeCommands.ts'
 import { isCacheTarget, isMarked } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
@@ -34,7 +35,7 @@ const adviseLabel = (targets: readonly string[]): string =>
   `If the data does not matter, add the service label swarmdeck.data.disposable=${targets.join(',')}.`
 
 const isJob = (spec: ServiceSpec): boolean =>
-  Object.keys(spec.Mode ?? {}).some((mode) => mode.endsWith('Job'))
+  Object.keys(spec.Mode ?? {}).some((mode) => mode.endsWith('Job')) || BEFORE_LABEL in (spec.Labels ?? {})
 
 async function findUnnamedMounts(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
   const candidates = services.filter(({ after }) => !isJob(after) && databaseStorage(after) === null)

@@ -3,6 +3,9 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { formatCode } from '../../../shared/compose/builtImages.ts'
+import { useDeployedSource } from './useDeployedSource.ts'
+import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
+import { readBeforeCommands } from '../../../shared/compose/beforeCommands.ts'
 import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import type { StackRevision } from '../../../shared/model/swarm/stack.ts'
 import { isBeforeTurn } from '../../../shared/state/deployTurn.ts'
@@ -51,10 +54,35 @@ export function ProjectCards({ connectionId, stack }: CardProps) {
             </p>
           </div>
         ))}
+        <BeforeCommands connectionId={connectionId} stack={stack} />
       </Panel>
       <AddressCard connectionId={connectionId} stack={stack} revision={live[0] ?? revisions[0]} />
       {revisions[0] && <LastDeployCard connectionId={connectionId} stack={stack} newest={revisions[0]} />}
     </div>
+  )
+}
+
+/** A rollback does not change the commands. */
+function BeforeCommands({ connectionId, stack: { name } }: CardProps) {
+  const source = useDeployedSource(connectionId, name, { skipsRollbacks: true })
+  const isBlocked = useDisabledReason() !== null
+  const record = source && readProjectRecord(source)
+  const commands = [...readBeforeCommands(record?.choices)]
+  return (
+    <>
+      {commands.map(([service, command]) => (
+        <p key={service} className={classes.second}>
+          Before each release of {service}: <code>{command}</code>
+        </p>
+      ))}
+      {!isBlocked && (record?.origin === 'folder' || record?.origin === 'git') && (
+        <p className={classes.second}>
+          <Link to={`${address.editStack(connectionId, name)}?files=project`}>
+            {commands.length > 0 ? 'Edit command' : 'Run a command before each release'}
+          </Link>
+        </p>
+      )}
+    </>
   )
 }
 

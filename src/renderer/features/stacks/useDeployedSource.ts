@@ -4,9 +4,15 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { revisionQuery, revisionsQuery } from '../stackDrafts/initialStackSource.ts'
 
 /** The files of the newest revision. Undefined while loading, or if they are not available. */
-export function useDeployedSource(connectionId: string, stack: string): StackSource | undefined {
+export function useDeployedSource(
+  connectionId: string,
+  stack: string,
+  { skipsRollbacks = false } = {},
+): StackSource | undefined {
   const client = useClient()
-  const newest = useQuery(revisionsQuery(client, connectionId, stack)).data?.[0]
+  const newest = useQuery(revisionsQuery(client, connectionId, stack)).data?.find(
+    ({ rollbackTo }) => !skipsRollbacks || rollbackTo === undefined,
+  )
   return useQuery({
     ...revisionQuery(client, connectionId, stack, newest?.id ?? ''),
     enabled: newest !== undefined && !newest.filesUnavailable,

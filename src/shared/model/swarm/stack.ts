@@ -340,6 +340,8 @@ export const planItem = z.object({
   isRebuilt: z.boolean().optional(),
   /** The service changes only if its pending build results in another image. Set by `withoutBuildFields`. */
   mayStay: z.boolean().optional(),
+  /** Set if the deploy runs this service as the command before the release of the named service. */
+  runsBefore: z.string().optional(),
   /** The number of tasks that will start or restart. */
   tasks: z.number().int(),
   fields: z.array(planField),

@@ -68,6 +68,7 @@ describe('resources', () => {
         .sort(),
     ).toEqual(
       [
+        'before',
         'cgroup',
         'cgroup_parent',
         'device_cgroup_rules',

@@ -2,7 +2,8 @@
 // replicas, so that deploys finish immediately.
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../../../shared/actions/index.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { toBeforeChoice } from '../../../../shared/compose/beforeCommands.ts'
+import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { testStack } from '../../../../testing/stacks/testStack.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
@@ -280,4 +281,36 @@ it('keeps the storage node when a commit changes the service', async () => {
   repository.commit('Update', { 'shop/compose.yml': changed })
   expect(await runRule()).toMatchObject({ state: 'converged' })
   for (const text of ['nginx:1.27', 'tier', 'node.hostname==']) expect(await liveFile()).toContain(text)
+})
+
+it('runs a project’s command before each release, also after a rollback to a revision without it', async () => {
+  const target = { connectionId, stack }
+  const commit = (tag: string) =>
+    repository.commit(tag, {
+      'shop/compose.yml': `services:\n  main: { image: "web:${tag}", restart: always }`,
+    })
+  async function deployProject(choices: AdaptChoices) {
+    const read = await app.handlers.stacks.readGit(
+      { url: repository.url, ref: '', path: 'shop' },
+      app.context,
+    )
+    const { source } = await app.handlers.stacks.adapt({ ...target, source: read, choices }, app.context)
+    await deployBranch('always', () => source)
+  }
+  async function expectRun(tag: string) {
+    commit(tag)
+    const { steps } = await runRule()
+    expect(steps.flatMap(({ facts }) => facts?.outcome ?? [])).toEqual(['completed', 'updated'])
+  }
+  commit('1')
+  await deployProject({})
+  await deployProject(toBeforeChoice('main', 'migrate'))
+  await expectRun('2')
+
+  const revision = (await revisions()).at(-1)?.id ?? ''
+  const plan = await app.handlers.stacks.planRevision({ ...target, revision, prune: true }, app.context)
+  await run({ kind: 'stack.restore', stack, revision, plan: plan.id })
+  expect(await liveFile()).not.toContain('main-before')
+  await expectRun('3')
+  await expectRun('4')
 })

@@ -1,7 +1,7 @@
 // Translates a Compose project into stack files, and translates its later versions with the same choices.
 import { isScalar, type YAMLMap } from 'yaml'
 import { addConstraints } from '../../../../shared/compose/addConstraint.ts'
-import { listBeforeCommands } from '../../../../shared/compose/beforeCommands.ts'
+import { findBeforeService } from '../../../../shared/compose/beforeCommands.ts'
 import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
@@ -29,12 +29,10 @@ export function translateProject(source: StackSource, options: AdaptOptions): Ad
 export function readLatestCommands(history: readonly StoredRevision[]): AdaptChoices {
   for (const { source, restores } of history.map(({ document }) => document)) {
     if (restores !== undefined || !source.files.some(({ text }) => text.includes('.before'))) continue
-    const { choices = {} } = readProjectRecord(source) ?? {}
-    const commands = listBeforeCommands(choices)
-    if (commands.length > 0)
-      return Object.fromEntries(
-        Object.entries(choices).filter(([key]) => commands.some(({ id }) => key.startsWith(id))),
-      )
+    const found = Object.entries(readProjectRecord(source)?.choices ?? {}).filter(([id]) =>
+      findBeforeService(id.replace(/Entrypoint$/, '')),
+    )
+    if (found.length > 0) return Object.fromEntries(found)
   }
   return {}
 }

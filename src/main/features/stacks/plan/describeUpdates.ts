@@ -109,7 +109,9 @@ function findStaleProxies(
 }
 
 function describePortChecks(services: readonly ComparedService[], facts: sites.UpdateFacts): PlanFinding[] {
-  const added = services.filter(({ spec, live }) => hasPortCheck(spec) && !hasPortCheck(live?.spec))
+  const added = services.filter(
+    (each) => sites.isSite(each, facts) && hasPortCheck(each.spec) && !hasPortCheck(each.live?.spec),
+  )
   if (added.length === 0) return []
   const labels = added.map((each) => `${each.name} (port ${sites.listSitePorts(each, facts).join(' or ')})`)
   const isAssumed = added.some(({ name }) => facts.images?.get(name)?.isAssumed)

@@ -5,7 +5,7 @@ import {
   type ProjectRecord,
 } from '../../../../shared/compose/projectRecord.ts'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import { listBeforeCommands } from '../../../../shared/compose/beforeCommands.ts'
+import { readBeforeCommands } from '../../../../shared/compose/beforeCommands.ts'
 import { BROKER_IMAGES, isDatabaseImage, isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { findStartFirstObstacles } from '../../../../shared/swarm/placement.ts'
@@ -47,9 +47,7 @@ export const takesDefaults = ({ key, spec }: ProjectService, { record }: UpdateF
 
 /** A command before a release must find its database ready. Swarm can tell that only from a health check. */
 export const isAwaitedDatabase = ({ spec }: ProjectService, { record }: UpdateFacts): boolean =>
-  listBeforeCommands(record?.choices).some(({ command }) => command !== null) &&
-  !runsOnce(spec) &&
-  databaseStorage(spec) !== null
+  readBeforeCommands(record?.choices).size > 0 && !runsOnce(spec) && databaseStorage(spec) !== null
 
 export const isRouted = ({ Labels }: ServiceSpec): boolean =>
   Labels?.['traefik.enable'] !== 'false' &&

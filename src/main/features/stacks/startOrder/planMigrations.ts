@@ -1,6 +1,7 @@
 // Decides which migrations a deploy runs. Docker runs one whenever its task template changes, so a migration that
 // must not run keeps its current spec.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { BEFORE_LABEL } from '../../../../shared/compose/beforeCommands.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
@@ -172,9 +173,12 @@ const RERUN_REASONS: Record<LastRun, string> = {
  * task and its exit code as current. Unlike the counter, the version also increases in `docker service rollback`.
  */
 function withNewRun(service: ComparedService, lastRun: LastRun): ComparedService {
-  const { spec, live, item } = service
-  if (live === null) return { ...service, item: { ...item, note: 'The migration will run' } }
-  const note = `The migration will run again${item.fields.length > 0 && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
+  const { spec, live } = service
+  const source = spec.Labels?.[BEFORE_LABEL]
+  const item = { ...service.item, ...(source && { runsBefore: source }) }
+  const subject = source ? `The command before the release of ${source}` : 'The migration'
+  if (live === null) return { ...service, item: { ...item, note: `${subject} will run` } }
+  const note = `${subject} will run again${item.fields.length > 0 && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
   const counter = Math.max((live.spec.TaskTemplate?.ForceUpdate ?? 0) + 1, live.version)
   return {
     ...service,

@@ -10,7 +10,13 @@ import {
   IconWand,
 } from '@tabler/icons-react'
 import { useId, useRef, useState, type ReactNode } from 'react'
-import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/swarm/stack.ts'
+import {
+  stackName,
+  type AdaptChoices,
+  type ComposeLocation,
+  type StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
+import { BeforePanel } from './BeforePanel.tsx'
 import { getProjectFolder, PROJECT_KEY } from '../../../../shared/compose/projectRecord.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
@@ -126,6 +132,8 @@ export function EditStep(props: EditStepProps) {
     onShowFiles(false)
     props.translating.start()
   }
+  const choose = (choices: AdaptChoices) =>
+    translation && onDraft({ ...draft, translation: { ...translation, choices } })
   const togglePanel = () => {
     onShowFiles(!showsFiles)
     setView('edit')
@@ -293,6 +301,7 @@ export function EditStep(props: EditStepProps) {
                   onChange={(domains) => onDraft({ ...draft, domains })}
                 />
               )}
+              <BeforePanel translation={translation} onChoices={choose} />
               {variablePanels}
             </div>
           ) : (
@@ -359,7 +368,7 @@ export function EditStep(props: EditStepProps) {
           <TranslationPanel
             translation={translation}
             isComparing={view === 'original'}
-            onChoices={(choices) => onDraft({ ...draft, translation: { ...translation, choices } })}
+            onChoices={choose}
             onCompare={() => {
               setView(view === 'original' ? 'edit' : 'original')
               setSelectedPath(source.compose[0] ?? '')

@@ -2,6 +2,7 @@
 import { Button, Select, Switch, TextInput } from '@mantine/core'
 import { Link } from 'react-router'
 import { BUILD_NODE_CHOICE, REGISTRY_CHOICE } from '../../../../shared/compose/projectRecord.ts'
+import { findBeforeService } from '../../../../shared/compose/beforeCommands.ts'
 import type { Adaptation, AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
 import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { address } from '../../../api/pageUrls.ts'
@@ -24,7 +25,8 @@ interface TranslationPanelProps {
 const isRefusedService = ({ effect, ways }: Adaptation): boolean => effect === 'refused' && ways.length > 0
 
 export function TranslationPanel(props: TranslationPanelProps) {
-  const { adaptations, choices } = props.translation
+  const { choices } = props.translation
+  const adaptations = props.translation.adaptations.filter(({ id }) => !findBeforeService(id))
   const decisions = [
     ...adaptations.filter(isRefusedService),
     ...adaptations.filter(({ effect }) => effect === 'asked'),

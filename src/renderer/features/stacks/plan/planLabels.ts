@@ -40,6 +40,7 @@ export function describeItem(item: PlanItem): string {
   const { verb, kind, tasks, restarts } = item
   if (kind === 'volume')
     return verb === 'leave' ? formatVolumeSummary(item) : verb === 'update' ? item.note : ''
+  if (item.runsBefore) return `runs the command before the release of ${item.runsBefore}`
   const fields = changedFields(item)
   switch (verb) {
     case 'update':

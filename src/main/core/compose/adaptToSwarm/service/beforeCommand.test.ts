@@ -123,3 +123,16 @@ test.each([
   const { errors, order } = translate(lines, toBeforeChoice(service, command))
   expect([errors, order]).toEqual([messages, {}])
 })
+
+test('runs again if a mounted folder’s code changes', () => {
+  const choices = { ...toBeforeChoice('web', 'migrate'), 'folders.www': { way: 'update' } }
+  const [first, second] = ['a', 'b'].map((text) =>
+    translate(
+      ['web: { image: php, volumes: ["./www:/www"] }'],
+      { ...choices, 'services.web.volumes./www': { way: 'local' } },
+      { 'www/index.php': text },
+    ),
+  )
+  expect(first?.job['labels']).not.toEqual(second?.job['labels'])
+  expect(first?.record?.sources['web-before']).toEqual({ '/www': 'www' })
+})

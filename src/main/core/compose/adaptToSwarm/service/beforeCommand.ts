@@ -2,7 +2,11 @@
 // so that both get the same image, variables and storage.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, type YAMLMap } from 'yaml'
-import { BEFORE_LABEL, listBeforeCommands } from '../../../../../shared/compose/beforeCommands.ts'
+import {
+  BEFORE_LABEL,
+  beforeChoiceId,
+  readBeforeCommands,
+} from '../../../../../shared/compose/beforeCommands.ts'
 import { FILES_LABEL_PREFIX } from '../../../../../shared/compose/folderVolumes.ts'
 import { AFTER_LABEL, formatStartOrder, type Dependency } from '../../../../../shared/compose/startOrder.ts'
 import { shellWords } from '../../../../../shared/text/shellWords.ts'
@@ -25,16 +29,27 @@ import { readStages } from './builtImage.ts'
 import { networksOf } from './networking.ts'
 import { runsDatabaseServer } from './setupServices.ts'
 import { adaptMigration, readAfterLabel } from './startOrder.ts'
+import { runsBroker } from './updateChoices.ts'
 
 /** The migration runs beside the old version, so a reservation could leave it without a node. */
 const SERVER_KEYS = `ports expose hostname labels command deploy.labels deploy.mode deploy.replicas
   deploy.rollback_config deploy.resources.reservations deploy.placement.max_replicas_per_node`.split(/\s+/)
+const WAYS = [
+  { id: 'run', label: 'Run the command' },
+  { id: 'none', label: 'Remove the command' },
+]
 
 /** Must run after all other rules for services, volumes, secrets and configs. */
 export function addBeforeCommands(top: RuleContext): void {
-  const { stack } = top
-  for (const { id, service, command } of listBeforeCommands(stack.choices)) {
-    const source = stack.services.get(service)
+  const { services, runOnce, choices, deployed, conversion } = top.stack
+  if (conversion) return
+  const commands = readBeforeCommands(choices)
+  const offered = [...services].flatMap(([service, each]) =>
+    !isDeployed(each) || runOnce.has(service) || runsDatabaseServer(each) || runsBroker(each) ? [] : service,
+  )
+  const earlier = readBeforeCommands(deployed?.record.choices)
+  for (const service of new Set([...offered, ...commands.keys(), ...earlier.keys()])) {
+    const [id, source, command] = [beforeChoiceId(service), services.get(service), commands.get(service)]
     const args = toArguments(command ?? '')
     const problem =
       source === undefined
@@ -42,20 +57,15 @@ export function addBeforeCommands(top: RuleContext): void {
         : runsDatabaseServer(source)
           ? `${service} is a database, so no command can use it before it starts`
           : args.problem
-    const isRefused = command !== null && problem !== undefined
+    const isRefused = command !== undefined && problem !== undefined
     top.propose({
       id,
       key: 'command',
       effect: isRefused ? 'refused' : 'changed',
-      title: isRefused
-        ? problem
-        : `${command === null ? 'No' : 'A'} command runs before each release of ${service}`,
+      title: isRefused ? problem : `Command before each release of ${service}`,
       reason: isRefused ? `Change or remove the command that runs before each release of ${service}.` : '',
       switchable: false,
-      ways: [
-        { id: 'run', label: 'Run the command' },
-        { id: 'none', label: 'Remove the command' },
-      ],
+      ways: id in choices ? WAYS : [],
       report: () => (isRefused ? ['error', 'beforeCommand'] : undefined),
     })
     if (source && !problem && isDeployed(source)) addMigration(source, id, args.words)
