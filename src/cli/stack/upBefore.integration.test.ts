@@ -1,7 +1,9 @@
 // `up --before` on a simulated swarm. upBefore.lab.ts covers a real database and a failing command.
+import { spawnSync } from 'node:child_process'
 import Docker from 'dockerode'
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
+import { databaseStorage } from '../../shared/databases/databaseStorage.ts'
 import type { ServiceSpec } from '../../shared/services/dockerSpec.ts'
 import { getPath, recordOf } from '../../shared/util/json.ts'
 import { startFastClock } from '../../testing/fastClock.ts'
@@ -33,6 +35,7 @@ async function start(nodes = 1, files: Files = {}) {
   const listSpecs = async () => (await docker.listServices()).map(({ Spec }) => Spec ?? {})
   return {
     run,
+    listSpecs,
     listNames: async () =>
       (await listSpecs()).map(({ Name }) => (Name ?? '').slice('shop_'.length)).toSorted(),
     readTask: async (name: string) => toTask((await listSpecs()).find(({ Name }) => Name === `shop_${name}`)),
@@ -134,8 +137,25 @@ test.each(['replicas: 3', 'mode: global'])(
 )
 
 test('does not take the command of a database’s client for a database', async () => {
+  const { run, listSpecs } = await start()
+  await run(0, BEFORE, 'web: { image: "postgres:17", restart: always, command: [sleep, infinity] }', db())
+  expect((await listSpecs()).filter((spec) => databaseStorage(spec)).map(({ Name }) => Name)).toEqual([
+    'shop_db',
+  ])
+})
+
+test('a PostgreSQL that listens but rejects connections is not ready', { tags: 'linux' }, async () => {
   const { run, readTask } = await start()
-  const client = 'web: { image: "postgres:17", restart: always, command: [sleep, infinity] }'
-  expect(await run(0, BEFORE, client, db())).not.toContain('Warning')
-  expect((await readTask('web'))?.ContainerSpec?.Healthcheck).toBeUndefined()
+  await run(0, BEFORE, web(), db())
+  const stat = `1 (sh) ${'0 '.repeat(20)}`
+  const { folder } = createProjectFolder('proc', {
+    '1/stat': stat,
+    'self/stat': stat,
+    'net/tcp': '0: 00000000:1538 0 0A 0\n',
+  })
+  const script = (await readTask('db'))?.ContainerSpec?.Healthcheck?.Test?.at(-1)?.replaceAll('/proc', folder)
+  const check = (code: number) =>
+    spawnSync('sh', ['-c', `pg_isready() { return ${code}; }; ${script}`]).status
+  // Another database's image lacks the program.
+  expect([0, 1, 127].map(check)).toEqual([0, 1, 0])
 })

@@ -87,9 +87,9 @@ test('waits for the databases and migrations, and holds back the services with t
     DB,
   ])
   expect(order).toEqual({
-    'web-before': 'db:started,migrate:completed,queue:started',
-    web: 'web-before:completed,api:started',
-    worker: 'web-before:completed,migrate:completed',
+    'web-before': 'db:started,queue:started,migrate:completed',
+    web: 'api:started,web-before:completed',
+    worker: 'migrate:completed,web-before:completed',
     api: 'worker:started,queue:started',
   })
 })
@@ -97,12 +97,21 @@ test('waits for the databases and migrations, and holds back the services with t
 test('runs two commands for one image in turn, under free names', () => {
   const choices = { ...toBeforeChoice('web', 'a'), ...toBeforeChoice('worker', 'b') }
   const lines = ['web: { image: app }', 'worker: { image: app }', 'web-before: { image: other }']
-  const both = 'worker-before:completed,web-before_2:completed'
+  const both = 'web-before_2:completed,worker-before:completed'
   expect(translate(lines, choices).order).toEqual({
     web: both,
     worker: both,
     'worker-before': 'web-before_2:completed',
   })
+})
+
+test.each([
+  ['command: postgres -c fsync=off', 'db:started'],
+  ['command: [-c, fsync=off]', 'db:started'],
+  ['entrypoint: /start, volumes: [{ type: volume, target: /var/lib/postgresql }]', 'db:started'],
+  ['command: [psql, -h, postgres]', undefined],
+])('tells a database from its client: %s', (settings, order) => {
+  expect(translate([WEB, `db: { image: "postgres:17", ${settings} }`]).order['web-before']).toBe(order)
 })
 
 test('starts nginx after its upstream', () => {

@@ -1,14 +1,15 @@
 // Generates a migration service for each command that must run before a release. It copies the translated service,
 // so that both get the same image, variables and storage.
 import { isDeepStrictEqual } from 'node:util'
-import { isMap, type YAMLMap } from 'yaml'
+import { isMap } from 'yaml'
 import {
   BEFORE_LABEL,
   beforeChoiceId,
   readBeforeCommands,
 } from '../../../../../shared/compose/beforeCommands.ts'
+import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import { FILES_LABEL_PREFIX } from '../../../../../shared/compose/folderVolumes.ts'
-import { AFTER_LABEL, formatStartOrder, type Dependency } from '../../../../../shared/compose/startOrder.ts'
+import { AFTER_LABEL, formatStartOrder } from '../../../../../shared/compose/startOrder.ts'
 import { shellWords } from '../../../../../shared/text/shellWords.ts'
 import {
   ensureMap,
@@ -25,15 +26,15 @@ import { escapeDollars } from '../../load/parseEnvStatement.ts'
 import { uniqueName } from '../generatedNames.ts'
 import { createRuleContext, dropPath, imageOf, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'
-import { readStages } from './builtImage.ts'
+import { findBuiltDatabase, readStages } from './builtImage.ts'
 import { networksOf } from './networking.ts'
-import { runsDatabaseServer } from './setupServices.ts'
 import { adaptMigration, readAfterLabel } from './startOrder.ts'
 import { runsBroker } from './updateChoices.ts'
 
 /** The migration runs beside the old version, so a reservation could leave it without a node. */
 const SERVER_KEYS = `ports expose hostname labels command deploy.labels deploy.mode deploy.replicas
   deploy.rollback_config deploy.resources.reservations deploy.placement.max_replicas_per_node`.split(/\s+/)
+const SERVER_COMMAND = /^($|-|(postgres|mysqld|mariadbd|mongod)\b)|-server\b/
 const WAYS = [
   { id: 'run', label: 'Run the command' },
   { id: 'none', label: 'Remove the command' },
@@ -75,6 +76,16 @@ export function addBeforeCommands(top: RuleContext): void {
 const isDeployed = ({ stack, service }: RuleContext): boolean =>
   hasKey(mapIn(stack.root, 'services'), service ?? '')
 
+/** With a command that neither starts the server nor has its data, a service only uses the image's client. */
+function runsDatabaseServer(context: RuleContext): boolean {
+  const mounts = JSON.stringify(plainOf(valueOf(context.node, 'volumes')))
+  const command = ['entrypoint', 'command'].flatMap((key) => textsOf(valueOf(context.node, key))).join(' ')
+  return (
+    isDatabaseImage({ image: findBuiltDatabase(context) ?? imageOf(context), labels: {} }) &&
+    (SERVER_COMMAND.test(command) || /[:"]\/(var\/lib|data|bitnami)\b/.test(mounts))
+  )
+}
+
 /** Only shell syntax gets a shell, because some images have none. */
 function toArguments(command: string): { readonly words: readonly string[]; readonly problem?: string } {
   if (command.trim() === '') return { words: [], problem: 'The command is empty' }
@@ -104,10 +115,10 @@ function addMigration(source: RuleContext, id: string, words: readonly string[])
   setAssignment(ensureMap(node, 'deploy'), 'labels', BEFORE_LABEL, key)
   adaptMigration(job)
   stack.services.set(name, job)
+  stack.runOnce.add(name)
   orderMigration(job, source)
 
   setKey(ensureMap(stack.root, 'services'), name, node)
-  stack.runOnce.add(name)
   const [build, { sources }] = [stack.builds.get(key), stack.mountRecord]
   if (build) stack.builds.set(name, build)
   if (sources[key]) sources[name] = sources[key]
@@ -146,39 +157,30 @@ function orderMigration(job: RuleContext, source: RuleContext): void {
         !runOnce.has(nameOf(each)) &&
         !runsDatabaseServer(each)),
   )
-  const listNeeds = (start: readonly RuleContext[]): Dependency[] => {
-    const [queue, needs] = [new Set(start), new Map<string, Dependency>()]
-    for (const { node } of queue)
-      for (const need of readAfterLabel(node)) {
-        needs.set(need.service, need)
-        queue.add(services.get(need.service) ?? source)
-      }
-    return [...needs.values()]
+  const listNeeds = (start: RuleContext): Set<RuleContext> => {
+    const found = new Set([start])
+    for (const { node } of found)
+      for (const { service } of readAfterLabel(node)) found.add(services.get(service) ?? start)
+    return found
   }
-  const isOrWaitsFor = (each: RuleContext, others: readonly RuleContext[]) =>
-    others.some(
-      (other) => other === each || listNeeds([each]).some(({ service }) => service === other.service),
-    )
-  const databases = all
-    .filter(runsDatabaseServer)
-    .map((each) => ({ service: nameOf(each), condition: 'started' as const }))
-  addNeeds(
-    job.node,
-    [...databases, ...listNeeds(released)].filter(
-      ({ service }) => !isOrWaitsFor(services.get(service) ?? source, released),
-    ),
-  )
-  for (const each of released) addNeeds(each.node, [{ service: nameOf(job), condition: 'completed' }])
-  // nginx exits while its upstream does not exist.
-  for (const each of released)
+  const needed = new Set([
+    ...all.filter(runsDatabaseServer),
+    ...released.flatMap((each) => [...listNeeds(each)]),
+  ])
+  for (const each of needed) if (!released.some((other) => listNeeds(each).has(other))) addNeed(job, each)
+  for (const each of released) {
+    addNeed(each, job)
+    // nginx exits while its upstream does not exist.
     for (const proxy of all)
-      if (upstreams[nameOf(each)]?.cachedBy.includes(nameOf(proxy)) && !isOrWaitsFor(each, [proxy]))
-        addNeeds(proxy.node, [{ service: nameOf(each), condition: 'started' }])
+      if (upstreams[nameOf(each)]?.cachedBy.includes(nameOf(proxy)) && !listNeeds(each).has(proxy))
+        addNeed(proxy, each)
+  }
 }
 
-/** An existing dependency keeps its condition. */
-function addNeeds(node: YAMLMap, needs: readonly Dependency[]): void {
-  const all = new Map([...needs, ...readAfterLabel(node)].map((need) => [need.service, need]))
-  if (all.size > 0)
-    setAssignment(ensureMap(node, 'deploy'), 'labels', AFTER_LABEL, formatStartOrder([...all.values()]))
+/** Swarm counts a task as started only once it is healthy. */
+function addNeed({ node, stack }: RuleContext, { service }: RuleContext): void {
+  const needs = readAfterLabel(node)
+  if (service === null || needs.some((need) => need.service === service)) return
+  needs.push({ service, condition: stack.runOnce.has(service) ? 'completed' : 'started' })
+  setAssignment(ensureMap(node, 'deploy'), 'labels', AFTER_LABEL, formatStartOrder(needs))
 }

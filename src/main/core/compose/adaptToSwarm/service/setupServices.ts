@@ -61,25 +61,21 @@ export function proposeRestartPolicy(context: RuleContext, mayBeSetup: boolean):
 const readText = (context: RuleContext, keys: readonly string[]): string =>
   expandVariables(context, JSON.stringify(keys.map((key) => plainOf(valueOf(context.node, key)))))
 
-/** With its own command and no data, a service only uses the image's client. */
-const isClient = (context: RuleContext): boolean =>
-  ['command', 'entrypoint'].some((key) => hasKey(context.node, key)) &&
-  !/:\/(?:var\/lib|data|bitnami)\b|-server\b|"--/.test(readText(context, ['volumes', 'command']))
-
-export const runsDatabaseServer = (context: RuleContext): boolean =>
-  isDatabaseImage({ image: findBuiltDatabase(context) ?? imageOf(context), labels: {} }) && !isClient(context)
-
 /** Many servers exit with 0 when their node shuts down, and “on-failure” would never start them again. */
 function isServer(context: RuleContext): boolean {
   const has = (...keys: string[]) =>
     keys.some((key) => hasKey(context.node, key) || hasKey(mapIn(context.node, 'deploy'), key))
+  const image = findBuiltDatabase(context) ?? imageOf(context)
+  // With its own command and no data, the service only uses the image's client.
+  const isClient =
+    has('command', 'entrypoint') &&
+    !/:\/(?:var\/lib|data|bitnami)\b|-server\b|"--/.test(readText(context, ['volumes', 'command']))
   return (
     has('ports', 'expose', 'mode', 'replicas', 'scale') ||
     (has('healthcheck') && !/"disable":"true|"NONE"/.test(readText(context, ['healthcheck']))) ||
     readText(context, ['network_mode']).includes('host') ||
     /traefik\.|"caddy|docker\.sock/.test(readText(context, ['labels', 'deploy', 'volumes'])) ||
-    runsDatabaseServer(context) ||
-    (BROKER_IMAGES.test(imageOf(context)) && !isClient(context))
+    ((isDatabaseImage({ image, labels: {} }) || BROKER_IMAGES.test(image)) && !isClient)
   )
 }
 
