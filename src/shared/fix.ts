@@ -22,11 +22,13 @@ export const fixOption = z.enum([
   'domain',
   'email',
   'hostKey',
+  'keepEnv',
   'keepImages',
   'prune',
   'pull',
   'rebuild',
   'registryCredentials',
+  'variable',
 ])
 export type FixOption = z.infer<typeof fixOption>
 

@@ -57,6 +57,8 @@ const conflictFlags: readonly Flag[] = [
 const upFlags: readonly Flag[] = [
   ...projectFlags,
   { name: 'profile', value: 'NAME', help: 'profile to enable, or none; repeatable' },
+  { name: 'keep-env', help: 'use the deployed variables instead of local env files' },
+  { name: 'env', short: 'e', value: 'NAME=VALUE', help: 'with --keep-env, set a variable; repeatable' },
   { name: 'dry-run', help: 'show the plan, and build and change nothing' },
   { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
   ...conflictFlags,

@@ -10,6 +10,7 @@ import {
   readProjectRecord,
 } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
+import { optionFix } from '../../shared/fix.ts'
 import type { StackSource } from '../../shared/model/swarm/stack.ts'
 import { toPosixPath } from '../../shared/text/localPath.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
@@ -25,18 +26,22 @@ export async function withForgottenFlags(
   last: StackSource,
 ): Promise<Project> {
   const { options, terminal } = session
-  const missing = listForgottenFlags(project, last, terminal.cwd)
+  const missing = listForgottenFlags(project, last, terminal.cwd).filter(
+    ([flag]) => !options.keepEnv || flag !== '--env-file',
+  )
   if (missing.length === 0) return project
   const args = [...missing.flatMap(([flag, value = 'FILE']) => [flag, value]), ...options.args]
   const message = `${project.stack} was last deployed with ${shellLine(args.slice(0, missing.length * 2))}.`
   const command = shellLine(['swarmdeck', 'up', ...args])
   const canRun = canConfirm(session) && missing.every(([, value]) => value !== undefined)
-  const completed =
-    canRun && (await terminal.confirm?.(`${message} Run ${command}?`)) && parseOptions('up', args)
+  // The files and profiles may have come from variables, which are kept.
+  const isAccepted = options.keepEnv || (canRun && (await terminal.confirm?.(`${message} Run ${command}?`)))
+  const completed = isAccepted && parseOptions('up', args)
   if (completed) return readProject({ ...completed, stack: project.stack }, terminal)
   const none = [...new Set(missing.map(([flag]) => `${flag} none`))].join(' ')
   throw new AppError('stack.blocked', `${message} Nothing was changed.`, {
     hint: `To deploy it in the same way, run: ${command}\nTo stop using these options, pass ${none}.`,
+    ...(missing.some(([flag]) => flag === '--env-file') && { fixes: [optionFix('keepEnv')] }),
   })
 }
 

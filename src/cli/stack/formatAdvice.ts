@@ -25,11 +25,13 @@ const OPTIONS: Record<FixOption, string> = {
   domain: 'To move the domain, pass --domain SERVICE=NAME. To remove it, pass --domain SERVICE=none.',
   email: 'To set it up, pass --email ADDRESS.',
   hostKey: 'Pass it with --host-key. For a saved cluster, enter it in Swarmdeck.',
+  keepEnv: 'To keep the deployed variables instead, pass --keep-env.',
   keepImages: 'To keep the running images, pass --resolve-image changed.',
   prune: 'To remove them, pass --prune.',
   pull: 'To update it, pass --pull always.',
   rebuild: 'To build them again, pass --rebuild.',
   registryCredentials: 'To use registry credentials, run docker login and pass --with-registry-auth.',
+  variable: 'To set a variable, pass -e NAME=VALUE, or -e NAME for the shell’s value.',
 }
 
 function formatFix(fix: Fix): string[] {

@@ -153,6 +153,10 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     throw invalid('--data and --key-file require --cluster.')
   if (isOn('rollback-on-failure') && isOn('detach'))
     throw invalid('--rollback-on-failure needs the deploy’s result, so it cannot be used with --detach.')
+  if (isOn('keep-env') && valuesByFlag.has('env-file'))
+    throw invalid('--keep-env cannot be used with --env-file.', 'To change a value, pass -e NAME=VALUE.')
+  if (verb === 'up' && valuesByFlag.has('env') && !isOn('keep-env'))
+    throw invalid('-e requires --keep-env.', 'Otherwise, set the variable in the shell or in an env file.')
   if (timeoutMs <= 0 || timeoutMs > MAX_TIMEOUT_MS)
     throw invalid('--timeout must be a duration of up to 24h, such as 90s or 5m.')
   const progress = parse('--progress', progressMode, lastValue('progress') ?? 'auto')
@@ -188,6 +192,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     volumes: isOn('volumes'),
     files,
     envFiles: allValues('env-file'),
+    keepEnv: valuesByFlag.has('keep-env') ? isOn('keep-env') : undefined,
     profiles: allValues('profile'),
     choices: allValues('choose'),
     fileChoices: Object.fromEntries(

@@ -9,6 +9,7 @@ import { findDefaultFiles, readComposeFiles, stackFileOf } from '../../main/feat
 import {
   ENV_FILES_CHOICE,
   FILES_FOLDER_CHOICE,
+  KEEP_ENV_CHOICE,
   NAMED_OVERRIDE_CHOICE,
 } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
@@ -45,9 +46,13 @@ async function locateProject(flags: Options, terminal: Terminal) {
   const given = await readVariables({ ...options, envFiles }, terminal)
   // Without -f, the current folder's `.env` can set COMPOSE_FILE. Its values override the `.env` next to those files.
   const local = readsDotEnv && options.files.length === 0 ? await readDotEnv(terminal.cwd, given) : {}
-  const { paths, hasNamedFiles } = await findFiles(options, { ...local, ...given }, terminal)
+  const { paths, hasNamedFiles } = await findFiles(
+    options,
+    { ...(!options.keepEnv && local), ...given },
+    terminal,
+  )
   const folder = dirname(paths[0] ?? '')
-  const env = folder === resolve(terminal.cwd) ? given : { ...local, ...given }
+  const env = options.keepEnv || folder === resolve(terminal.cwd) ? given : { ...local, ...given }
   const compose = paths.map((path) => relativePosixPath(folder, path))
   return { folder, compose, env, envFiles, readsDotEnv, hasNamedFiles }
 }
@@ -56,7 +61,7 @@ async function locateProject(flags: Options, terminal: Terminal) {
 export async function readProject(options: Options, terminal: Terminal): Promise<Project> {
   const { folder, compose, env, envFiles, readsDotEnv, hasNamedFiles } = await locateProject(
     options,
-    terminal,
+    options.keepEnv ? { ...terminal, env: readOverrides(options, terminal) } : terminal,
   )
   // Unlike a caller of the browser host, the user of a terminal may read any file.
   const read = await readComposeFiles(folder, compose, terminal.interrupt, parse(folder).root, env)
@@ -81,14 +86,36 @@ export async function readProject(options: Options, terminal: Terminal): Promise
   const choices = {
     [FILES_FOLDER_CHOICE]: hasNamedFiles ? { text: relativePosixPath(root, folder) || '.' } : {},
     [ENV_FILES_CHOICE]: envFiles.length > 0 ? { text: envFiles.map(toRecorded).join('\n') } : {},
+    ...((options.keepEnv !== undefined || envFiles.length + options.envFiles.length > 0) && {
+      [KEEP_ENV_CHOICE]: { on: options.keepEnv === true },
+    }),
     [NAMED_OVERRIDE_CHOICE]: { on: hasNamedFiles && /\.override\.ya?ml$/.test(compose[1] ?? '') },
   }
-  const profiles = variablesOf(source, { variables: {} }).lookup('COMPOSE_PROFILES')
+  const profiles = options.keepEnv
+    ? env['COMPOSE_PROFILES']
+    : variablesOf(source, { variables: {} }).lookup('COMPOSE_PROFILES')
   const named = {
     files: hasNamedFiles || options.files.length > 0,
     variables: [options.profiles, options.envFiles, envFiles].flat().length > 0 || Boolean(profiles),
   }
-  return { stack: options.stack || nameStack(source, folder), folder, source, choices, root, named }
+  // The shell can still select the stack, as it does for the other commands.
+  const stack = options.keepEnv
+    ? await findStackName(options, terminal)
+    : options.stack || nameStack(source, folder)
+  return { stack, folder, source, choices, root, named }
+}
+
+function readOverrides({ variables }: Options, { env }: Terminal): Record<string, string> {
+  return Object.fromEntries(
+    variables.map((each) => {
+      const [name = '', value = env[name]] = each.split(/=(.*)/s)
+      if (value !== undefined && /^[\w.-]+$/.test(name)) return [name, value]
+      throw new AppError(
+        'input.invalid',
+        '-e needs NAME=VALUE, or the name of a variable that the shell has.',
+      )
+    }),
+  )
 }
 
 /** Reads only the files that can name the project, so that a mistake in another file does not block `logs`. */

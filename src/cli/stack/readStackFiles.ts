@@ -12,16 +12,18 @@ import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { relativePosixPath } from '../../main/core/platform/paths.ts'
 import { stackFileOf } from '../../main/features/stacks/index.ts'
 import { AppError } from '../../shared/errors.ts'
+import { optionFix, type Fix } from '../../shared/fix.ts'
 import type { ComposeProblem, StackFile, StackSource, StackCheck } from '../../shared/model/swarm/stack.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { formatFinding } from './formatPlan.ts'
 import type { Options } from './options.ts'
 import type { Terminal } from './terminal.ts'
 
-export const readInputFile = (path: string): Promise<Buffer> =>
+export const readInputFile = (path: string, fixes: Fix[] = []): Promise<Buffer> =>
   readFile(path).catch((error: unknown) => {
     throw new AppError('input.invalid', `${path} cannot be read (${errorMessage(error).split(',')[0]}).`, {
       hint: 'Check the path and its permissions.',
+      ...(fixes.length > 0 && { fixes }),
     })
   })
 
@@ -76,7 +78,7 @@ async function readMissingFiles(
 
 /** As in Compose, the shell environment overrides all env files, and later env files override earlier ones. */
 export async function readVariables(
-  { envFiles }: Options,
+  { envFiles, verb }: Options,
   terminal: Terminal,
 ): Promise<Record<string, string>> {
   const shell = Object.fromEntries(
@@ -87,7 +89,11 @@ export async function readVariables(
   const problems = new Problems()
   const variables = { ...shell }
   for (const path of envFiles) {
-    const text = decodeText(stackFileOf(path, await readInputFile(resolve(terminal.cwd, path))), problems)
+    const bytes = await readInputFile(
+      resolve(terminal.cwd, path),
+      verb === 'up' ? [optionFix('keepEnv')] : [],
+    )
+    const text = decodeText(stackFileOf(path, bytes), problems)
     if (text === null) continue
     // If two env files set HOST, `URL=$HOST` in the second file must use that file's value. Read the file
     // once to find the variables that it redefines, then again without their earlier values.
@@ -104,11 +110,12 @@ export async function readVariables(
   return variables
 }
 
-export function assertValid(problems: readonly ComposeProblem[], { err }: Terminal): void {
+export function assertValid(problems: readonly ComposeProblem[], { err }: Terminal, fixes: Fix[] = []): void {
   if (!problems.some(({ severity }) => severity === 'error')) return
   err(...problems.map(formatFinding))
   throw new AppError('compose.invalid', 'The files have errors.', {
     hint: 'Nothing was changed.',
     details: { problems },
+    ...(fixes.length > 0 && { fixes }),
   })
 }

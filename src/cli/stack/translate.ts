@@ -10,6 +10,7 @@ import {
   REGISTRY_CHOICE,
 } from '../../shared/compose/projectRecord.ts'
 import { AppError } from '../../shared/errors.ts'
+import { optionFix } from '../../shared/fix.ts'
 import type { Adaptation, ComposeProblem, StackSource } from '../../shared/model/swarm/stack.ts'
 import type { Project } from './readProject.ts'
 import { assertValid } from './readStackFiles.ts'
@@ -35,17 +36,25 @@ export async function translate(
     ...options.before,
     ...Object.fromEntries(chosen),
   }
-  const { source, adaptations, problems } = await client.stacks.adapt(
+  const { source, adaptations, problems, keptEnv } = await client.stacks.adapt(
     { connectionId, stack: project.stack, source: project.source, choices, isShellEnv: true },
     { signal: session.startDeadline() },
   )
+  if (keptEnv?.isOn && !options.keepEnv)
+    throw new AppError(
+      'stack.blocked',
+      `${project.stack} was last deployed with --keep-env. Nothing was changed.`,
+      {
+        hint: 'To keep the deployed variables, pass --keep-env.\nTo replace them with those of this folder and shell, pass --keep-env=false.',
+      },
+    )
   report.choices = adaptations.filter(
     ({ ways, effect }) => ways.length > 1 && ['asked', 'refused'].includes(effect),
   )
   const unknown = chosen.find(
     ([id, { way }]) => !adaptations.some((each) => each.id === id && each.way === way),
   )
-  const { problems: loaded } = loadStack(source)
+  const { problems: loaded } = options.keepEnv ? await client.stacks.check({ source }) : loadStack(source)
   const hasErrors = loaded.some(({ severity }) => severity === 'error')
   if (unknown || hasErrors || (!options.quiet && !options.isBrief))
     terminal.err(...report.choices.map(formatChoice))
@@ -62,8 +71,16 @@ export async function translate(
         hint: 'Nothing was changed.',
       },
     )
-  assertValid(problems, terminal)
-  if (hasErrors) assertValid(locateInProject(loaded, project.source, adaptations), terminal)
+  const lacksValue = loaded.some(
+    ({ code, path }) =>
+      code === 'compose.variableMissing' || (code === 'compose.fileMissing' && path.endsWith('.env_file')),
+  )
+  const fixes =
+    keptEnv && (lacksValue || keptEnv.missing.length > 0)
+      ? [optionFix(keptEnv.isOn ? 'variable' : 'keepEnv')]
+      : []
+  assertValid(problems, terminal, fixes)
+  if (hasErrors) assertValid(locateInProject(loaded, project.source, adaptations), terminal, fixes)
   return source
 }
 

@@ -20,6 +20,8 @@ export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
 export const FILES_FOLDER_CHOICE = 'filesFolder'
 /** The ID of the choice whose `text` has the paths of `up --env-file`, one in each line. */
 export const ENV_FILES_CHOICE = 'envFiles'
+/** The ID of the choice that is `on` if the live revision's variables and env files replace the project's own. */
+export const KEEP_ENV_CHOICE = 'keepEnv'
 /** The ID of the choice that is `off` if the service must not get a generated health check. */
 export const portCheckChoiceId = (service: string): string => `services.${service}.portCheck`
 /** The ID of the choice that is `on` if two tasks of the service may use its volumes during an update. */
@@ -105,6 +107,10 @@ const projectRecord = z.object({
     .default({}),
   /** The variables that Compose sets itself, if the files use them. */
   variables: z.record(z.string(), z.string()).default({}),
+  /** The variables whose values shaped the translation, although the stack file does not refer to them. */
+  expanded: z.array(z.string()).default([]),
+  /** The variables that the translation read, but whose values made no difference. */
+  dropped: z.array(z.string()).default([]),
   notes: z.array(projectNote).default([]),
   /** By service, the targets at which Compose would keep written files, but the stack does not. */
   leftOut: z.record(z.string(), z.array(z.string())).default({}),
@@ -155,6 +161,9 @@ export function readProjectRecord({
   if (recentRecords.size > MAX_RECENT_RECORDS) recentRecords.delete(oldest)
   return recentRecords.get(file.text) ?? null
 }
+
+export const keepsEnv = (source: StackSource): boolean =>
+  readProjectRecord(source)?.choices[KEEP_ENV_CHOICE]?.on === true
 
 export const getProjectFolder = (source: StackSource): string | undefined =>
   readProjectRecord(source)?.origin === 'folder' ? source.origin?.folder : undefined

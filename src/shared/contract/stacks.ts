@@ -114,6 +114,8 @@ export const stacksContract = {
       problems: z.array(composeProblem),
       /** The project's own name. */
       name: z.string().nullable(),
+      /** Set if the choice `keepEnv` can be made. `missing` names the variables that have no value to keep. */
+      keptEnv: z.object({ isOn: z.boolean(), missing: z.array(z.string()) }).optional(),
     }),
     {
       needs: needsVariables,

@@ -2,12 +2,18 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import type { StackSource } from '../../../shared/model/swarm/stack.ts'
+import type { ComposeProblem, StackRevision, StackSource } from '../../../shared/model/swarm/stack.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder, readComposeFiles } from './files/readStackFolder.ts'
+import { readRevisions } from './revisions/describeRevisions.ts'
+import { translateWithKeptEnv } from './revisions/keptEnv.ts'
+import type { StoredRevision } from './revisions/revisionTable.ts'
 import { withVisibleVariables } from './revisions/viewerSource.ts'
 import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
 import {
+  ENV_FILES_CHOICE,
+  KEEP_ENV_CHOICE,
+  keepsEnv,
   NAMED_OVERRIDE_CHOICE,
   OVERRIDE_CHOICE,
   readProjectRecord,
@@ -30,7 +36,8 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
     ) => {
       const { info, nodes } = await clusters.get(connectionId).feed.synced(signal)
       await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
-      const [last, ...earlier] = stacks.revisions.list(info?.swarmId ?? '', stack)
+      const history = stacks.revisions.listAll(info?.swarmId ?? '', stack)
+      const [last, ...earlier] = history.filter(({ revision }) => !revision.filesUnavailable)
       const record = last && project === undefined ? readProjectRecord(last.document.source) : null
       const stored = last && record && { ...record.choices, ...readLatestCommands([last, ...earlier]) }
       const isUsersComputer = source.origin !== undefined || caller.via === 'desktop'
@@ -39,7 +46,6 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
         conversion: project,
         deployed: last?.document.source,
         earlier: earlier.map(({ document }) => document.source),
-        env: redactEnv(withVisibleVariables(source, stacks, caller).env, source.env),
         shares: stacks.shares.list(),
         isLocal: getCapabilities(clusters.connection(connectionId), [...nodes.values()], isUsersComputer)
           .isLocal,
@@ -54,8 +60,37 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
           )
           .map((id) => [id, { way: 'in' }]),
       )
-      const result = translateProject(source, { ...options, choices: { ...stored, ...named, ...choices } })
-      if (isShellEnv) return { ...result, source: withUsedVariables(result.source) }
+      const canKeepEnv = source.git === undefined && project === undefined
+      // A rollback does not show that this folder has the env files.
+      const lastDeploy = history.find(({ document }) => document.restores === undefined)?.document.source
+      const isOn =
+        canKeepEnv && (choices[KEEP_ENV_CHOICE]?.on ?? (lastDeploy !== undefined && keepsEnv(lastDeploy)))
+      const live = isOn
+        ? findLive(history, await readRevisions(clusters, connectionId, history, signal))
+        : undefined
+      const envFiles = live && readProjectRecord(live.document.source)?.choices[ENV_FILES_CHOICE]
+      const all = {
+        ...stored,
+        ...named,
+        ...choices,
+        ...(live && { [ENV_FILES_CHOICE]: envFiles ?? {} }),
+        [KEEP_ENV_CHOICE]: isOn ? { on: true } : {},
+      }
+      const readEnv = (each: StackSource) => {
+        const { env } = withVisibleVariables(each, stacks, caller)
+        // The command line runs in this process, so its values reach no page.
+        return isShellEnv && caller.access === undefined ? env : redactEnv(env, each.env)
+      }
+      const translate = (each: StackSource, problems: readonly ComposeProblem[] = []) =>
+        translateProject(each, { ...options, env: readEnv(each), choices: all, problems })
+      const context = { stack, stores: stacks, caller, readEnv, translate, isStrict: isShellEnv === true }
+      const adapted = isOn
+        ? translateWithKeptEnv(source, live, context)
+        : { ...translate(source), missing: [] }
+      const { missing, variables: _, ...translated } = adapted
+      const isOffered = isOn || (canKeepEnv && last !== undefined && record !== null && hasVariables(last))
+      const result = { ...translated, ...(isOffered && { keptEnv: { isOn, missing } }) }
+      if (isShellEnv) return { ...result, source: withUsedVariables(result.source, readEnv(result.source)) }
       if (edited === undefined) return result
 
       const { source: merged } = await mergeStackFiles(
@@ -74,15 +109,31 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
   }
 }
 
+const hasVariables = ({ document: { variables, source } }: StoredRevision): boolean =>
+  variables.length > 0 || source.files.some(({ path, text }) => path === '.env' || text.includes('env_file'))
+
+/** After a failed deploy, the last successful one has the values to keep. A failed first deploy may have set passwords. */
+function findLive(history: readonly StoredRevision[], revisions: readonly StackRevision[]) {
+  const found =
+    revisions.find(({ live }) => live === 'all') ??
+    revisions.find(({ outcome }) => outcome === 'converged') ??
+    revisions[0]
+  return history.find(({ revision }) => revision.id === found?.id)
+}
+
 /** The variables are saved in the stack's history. */
-function withUsedVariables(source: StackSource): StackSource {
-  const { file } = loadStack(source)
+function withUsedVariables(source: StackSource, env: StackSource['env']): StackSource {
+  const { file } = loadStack({ ...source, env })
   // Invalid files are not deployed, and their errors need the variables.
   if (!file) return source
   const dotEnv = source.files.find(({ path }) => path === '.env')?.text ?? ''
   const inDotEnv = new Set([...dotEnv.matchAll(/\$\{?(\w+)/g)].map(([, name]) => name))
+  const { expanded = [] } = readProjectRecord(source) ?? {}
   const used = Object.entries(source.env).filter(
-    ([name]) => file.read.variables.has(name) || inDotEnv.has(name),
+    ([name, value]) =>
+      file.read.variables.has(name) ||
+      inDotEnv.has(name) ||
+      (expanded.includes(name) && !mayBeSecret(name, value)),
   )
   return { ...source, env: Object.fromEntries(used) }
 }

@@ -14,13 +14,14 @@ import type { RunningProject } from '../../../shared/model/swarm/runningProject.
 
 /** How a draft's files were translated from a Compose project. */
 export interface Translation {
-  /** The files that the translation changes, as the user wrote them. */
-  readonly original: Pick<StackSource, 'files' | 'compose'>
+  /** The files and settings that the translation changes, as the user wrote them. */
+  readonly original: Pick<StackSource, 'files' | 'compose' | 'variablesOf' | 'readsDotEnv'>
   /** The files that the translation wrote, without later edits. */
   readonly result: Pick<StackSource, 'files' | 'compose'>
   readonly choices: AdaptChoices
   readonly adaptations: readonly Adaptation[]
   readonly problems: readonly ComposeProblem[]
+  readonly keptEnv?: { readonly isOn: boolean; readonly missing: readonly string[] } | undefined
   readonly projectName: string | null
   /** The choices, variables and paths that `result` is based on. */
   readonly inputs: string

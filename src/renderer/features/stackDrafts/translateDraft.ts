@@ -46,7 +46,9 @@ export async function translateDraft(
     projectName: name,
     original: {
       compose: original.compose,
-      files: changed.flatMap(({ path }) => findSourceFile(original, path) ?? []),
+      files: original.files.filter(({ path, text }) => findSourceFile(source, path)?.text !== text),
+      variablesOf: original.variablesOf,
+      readsDotEnv: original.readsDotEnv,
     },
     result: { compose: source.compose, files: changed },
     inputs: '',
@@ -56,8 +58,12 @@ export async function translateDraft(
 }
 
 /** The user's files, with the draft's variables and the edits of files that the translation does not change. */
-export const getOriginalSource = (draft: StackDraft): StackSource =>
-  draft.translation === undefined ? draft.source : revertTo(draft, draft.translation.original)
+export function getOriginalSource(draft: StackDraft): StackSource {
+  if (draft.translation === undefined) return draft.source
+  const { original, keptEnv } = draft.translation
+  const { variablesOf, readsDotEnv } = original
+  return { ...revertTo(draft, original), ...(keptEnv?.isOn && { variablesOf, readsDotEnv }) }
+}
 
 function revertTo({ source, translation }: StackDraft, version: Translation['result']): StackSource {
   const written = new Set(translation?.result.files.map(({ path }) => path))

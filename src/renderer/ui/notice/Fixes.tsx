@@ -28,11 +28,13 @@ const OPTIONS: Record<FixOption, { readonly label: string } & ({ to: string } | 
   domain: { label: 'Edit domain…', where: 'The domains are under “Address” on the project’s page.' },
   email: { label: 'Enter an email…', where: 'Enter it under “Address” on the project’s page.' },
   hostKey: { label: 'Edit connection…', where: 'Enter it in the connection settings.' },
+  keepEnv: { label: 'Keep the deployed variables', where: 'Or select “Keep the deployed variables”.' },
   keepImages: { label: 'Keep running images', where: 'Or choose “Keep running images” in the plan.' },
   prune: { label: 'Remove them', where: 'To remove them, select “Remove services not in the file”.' },
   pull: { label: 'Update databases and brokers', where: 'To update it, deploy the project again.' },
   rebuild: { label: 'Build again', where: 'To build them again, select “Rebuild with fresh base images”.' },
   registryCredentials: REGISTRIES,
+  variable: { label: 'Set variables', where: 'Enter the values under “Variables”.' },
 }
 
 export function Fixes({ fixes = [] }: { readonly fixes?: readonly Fix[] | undefined }) {

@@ -1,7 +1,12 @@
 // Translates a Compose project into a stack file, and lists each change. The project is resolved first, so that each
 // rule handles one difference between Compose and Swarm, on one definition. Has no side effects.
+import { isDeepStrictEqual } from 'node:util'
 import { isMap, YAMLMap } from 'yaml'
-import { TRANSLATOR_VERSION } from '../../../../shared/compose/projectRecord.ts'
+import {
+  readProjectRecord,
+  TRANSLATOR_VERSION,
+  type ProjectRecord,
+} from '../../../../shared/compose/projectRecord.ts'
 import type { Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { keyOf, mapIn, textIn } from '../../../../shared/yaml/yamlNodes.ts'
 import { variablesOf } from '../load/loadFiles.ts'
@@ -58,10 +63,42 @@ export interface AdaptResult {
   readonly name: string | null
   /** The mounted folders whose files are needed, but are not in the source. */
   readonly unread?: AdaptContext['unread']
+  /** The variables that the translation looked up. */
+  readonly variables?: readonly string[]
 }
 
 /** Returns the source unchanged if its first file is not valid YAML, so that the loader can report the errors. */
 export function adaptStack(source: StackSource, options: AdaptOptions): AdaptResult {
+  const result = translate(source, options)
+  // A project from Git keeps its variables anyway, and a merge would take a change of the lists for an edit.
+  if (source.git || options.conversion) return result
+  const text = result.source.files.find(({ path }) => path === source.compose[0])?.text ?? ''
+  const remaining = ['PWD', 'HOME', 'COMPOSE_PROJECT_NAME', ...(text.match(/(?<=\$\{?)\w+/g) ?? [])]
+  const { lookup } = variablesOf({ ...source, env: options.env ?? source.env })
+  const droppedBefore = (options.deployed && readProjectRecord(options.deployed)?.dropped) ?? []
+  const names = (result.variables ?? []).filter(
+    (name) => !remaining.includes(name) && (lookup(name) !== undefined || droppedBefore.includes(name)),
+  )
+  if (names.length === 0) return result
+  const findNeeded = (unset: string[]): string[] => {
+    if (isDeepStrictEqual(translate(source, options, { unset }).source.files, result.source.files)) return []
+    const half = unset.length >> 1
+    return half === 0 ? unset : [unset.slice(0, half), unset.slice(half)].flatMap(findNeeded)
+  }
+  const expanded = findNeeded(names)
+  return translate(source, options, { expanded, dropped: names.filter((name) => !expanded.includes(name)) })
+}
+
+/** @param unset the variables to treat as if they had no value */
+function translate(
+  source: StackSource,
+  options: AdaptOptions,
+  {
+    unset = [],
+    expanded = [],
+    dropped = [],
+  }: Partial<Record<'unset' | 'expanded' | 'dropped', string[]>> = {},
+): AdaptResult {
   const { stack: name, conversion, deployed, env = source.env } = options
   const files = new Map(source.files.map((file) => [file.path, file]))
   const projectFiles = ProjectFiles.of(source)
@@ -78,7 +115,8 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
       source.files.some(({ text }) => text.includes(`$${key}`) || text.includes(`\${${key}`)),
     ),
   )
-  const { lookup, substitute } = variablesOf({ ...source, env }, { variables })
+  const { lookup: lookupAll, substitute, referenced } = variablesOf({ ...source, env }, { variables })
+  const lookup: typeof lookupAll = (key) => (unset.includes(key) ? undefined : lookupAll(key))
   const log = { choices: { ...options.choices }, adaptations: [], notes: [], locate: () => null }
   const project = resolveProject(projectFiles, chooseFiles(log, source.compose, options), lookup)
   if (project.root.items.length === 0)
@@ -97,7 +135,7 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
     lookup,
     substitute,
     locate: project.locate,
-    problems: [...project.problems],
+    problems: [...project.problems, ...(options.problems ?? [])],
     files,
     root: project.root,
     compose: [...new Set([...source.compose, ...project.composeFiles])],
@@ -123,14 +161,14 @@ export function adaptStack(source: StackSource, options: AdaptOptions): AdaptRes
   translateTopLevel(top)
   addBeforeCommands(top)
   addPortRelay(stack)
-  recordProject(top, variables, alwaysPulled)
+  recordProject(top, { variables, alwaysPulled, expanded, dropped })
 
   const { adaptations, problems, unread } = stack
   const projectName = findProjectName(projectFiles, source.compose, own.lookup)
   const text = formatProject(first, stack.root)
   files.set(first.path, { path: first.path, text, encoding: 'utf8' })
   const translated = { ...source, files: [...files.values()], compose: [first.path] }
-  return { adaptations, problems, name: projectName, unread, source: translated }
+  return { adaptations, problems, name: projectName, unread, variables: [...referenced], source: translated }
 }
 
 function translateServices(top: RuleContext): void {
@@ -205,7 +243,10 @@ function translateTopLevel(top: RuleContext): void {
   }
 }
 
-function recordProject(top: RuleContext, variables: Record<string, string>, alwaysPulled: string[]): void {
+function recordProject(
+  top: RuleContext,
+  { alwaysPulled, ...variables }: Pick<ProjectRecord, 'variables' | 'expanded' | 'dropped' | 'alwaysPulled'>,
+): void {
   const { origin, isLocal, conversion, source, compose, choices, problems, notes, root, deployed } = top.stack
   const builds = conversion ? [] : [...top.stack.builds]
   if (builds.length > 0) proposeBuildSettings(top)
@@ -216,7 +257,7 @@ function recordProject(top: RuleContext, variables: Record<string, string>, alwa
     included: compose.filter((path) => !source.compose.includes(path)),
     local: isLocal,
     choices,
-    variables,
+    ...variables,
     notes: [
       ...notes,
       ...problems.map(({ severity, code, message, hint, place }) => ({

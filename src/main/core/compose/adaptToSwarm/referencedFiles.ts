@@ -4,10 +4,13 @@ import { decodeText } from '../load/decodeText.ts'
 import { folderOf, relativeToRoot, resolveInFolder } from '../load/paths.ts'
 import { Problems } from '../load/problems.ts'
 import { withDotPrefix } from '../resolve/relativePaths.ts'
-import type { RuleContext } from './ruleContext.ts'
+import type { AdaptContext, RuleContext } from './ruleContext.ts'
 
 /** Converts a path from a Compose file to a key of `stack.files`. */
-export const toProjectPath = ({ stack: { source } }: Pick<RuleContext, 'stack'>, path: string): string =>
+export const toProjectPath = (
+  { stack: { source } }: { readonly stack: Pick<AdaptContext, 'source'> },
+  path: string,
+): string =>
   relativeToRoot(source.origin?.folder ?? null, resolveInFolder(folderOf(source.compose[0] ?? ''), path))
 
 /** The reverse of `toProjectPath`. */

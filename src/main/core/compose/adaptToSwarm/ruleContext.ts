@@ -72,6 +72,8 @@ export interface AdaptOptions {
   readonly deployed?: StackSource | undefined
   /** The files of the revisions before that, newest first. */
   readonly earlier?: readonly StackSource[]
+  /** Recorded with the translation's own problems. */
+  readonly problems?: readonly ComposeProblem[]
 }
 
 /** The user's choices, and the proposals that have been made. */

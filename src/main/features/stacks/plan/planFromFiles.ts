@@ -167,7 +167,7 @@ function assertValid({ file, problems, check, builds }: LoadResult, request: Pla
  * Lists the variables that the Compose loader warned about as unset. This excludes pass-through variables,
  * as in `environment: [DEBUG]`, because they are optional.
  */
-function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
+export function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
   const warningLocations = new Set(
     problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stableStringify(place) : [])),
   )

@@ -33,7 +33,8 @@ import {
 import { describeAuthor } from '../deploy/recordDeploy.ts'
 import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from '../revisions/viewerSource.ts'
 import type { StackTools } from '../stackTools.ts'
-import { describeRevisions } from '../revisions/describeRevisions.ts'
+import { describeRevisions, readRevisions } from '../revisions/describeRevisions.ts'
+import { assertKeptEnvIsLive } from '../revisions/keptEnv.ts'
 import { withImages } from '../revisions/revisionImages.ts'
 import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import { isNewer, upgradeTemplate } from '../templates/upgradeTemplate.ts'
@@ -108,13 +109,8 @@ export function stackPlanHandlers({
   const readHistory = async (...args: Parameters<typeof readAllRevisions>) =>
     (await readAllRevisions(...args)).filter(({ revision }) => !revision.filesUnavailable)
   const listRevisions = async (...args: Parameters<typeof readAllRevisions>) => {
-    const [connectionId, stack, signal] = args
-    const history = await readAllRevisions(...args)
-    const specs =
-      (history[0]?.revision.outcome ?? 'converged') === 'converged'
-        ? undefined
-        : await readLiveSwarm(await clusters.engine(connectionId, signal), signal, { stack, configs: [] })
-    return describeRevisions(history, clusters.get(connectionId).feed.state, specs)
+    const [connectionId, , signal] = args
+    return readRevisions(clusters, connectionId, await readAllRevisions(...args), signal)
   }
   const planRepeatably = async (
     planAgain: Required<PendingPlan>['planAgain'],
@@ -149,6 +145,7 @@ export function stackPlanHandlers({
       ),
     plan: (request, call) => {
       const loader = createStackLoader()
+      let firstSeen: string | undefined
       return planRepeatably(
         async (signal, isPrepared) => {
           const { source, lost } = withInheritedVariables(request.source, stacks)
@@ -182,7 +179,12 @@ export function stackPlanHandlers({
             signal,
           )
           // The plan has read the swarm's history.
-          assertOwnStack(request, context.state, stacks.revisions.listAll(pending.swarmId, request.stack)[0])
+          const history = stacks.revisions.listAll(pending.swarmId, request.stack)
+          assertOwnStack(request, context.state, history[0])
+          const succeeded = history.find(({ revision }) => revision.outcome === 'converged')
+          firstSeen ??= succeeded?.revision.id ?? ''
+          if (succeeded && succeeded.revision.id !== firstSeen)
+            assertKeptEnvIsLive(request.source, succeeded, stacks)
           return pending
         },
         call.signal,

@@ -2,11 +2,27 @@
 import { isBuiltImage, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { Clusters } from '../../../core/state/clusters.ts'
+import { readLiveSwarm, type LiveSwarm } from '../plan/readLiveSwarm.ts'
 import { selectKeptRevisions } from './keptRevisions.ts'
 import { findLiveMarks } from './liveMarks.ts'
 import { findPreviousRelease } from './previousRelease.ts'
 import type { StoredRevision } from './revisionTable.ts'
+
+/** Omits the services' specs if the newest revision succeeded, because its marks do not depend on them. */
+export async function readRevisions(
+  clusters: Clusters,
+  connectionId: string,
+  history: readonly StoredRevision[],
+  signal: AbortSignal,
+): Promise<StackRevision[]> {
+  const { outcome = 'converged', stack } = history[0]?.revision ?? {}
+  const specs =
+    outcome === 'converged'
+      ? undefined
+      : await readLiveSwarm(await clusters.engine(connectionId, signal), signal, { stack, configs: [] })
+  return describeRevisions(history, clusters.get(connectionId).feed.state, specs)
+}
 
 /** The parameters are those of `findLiveMarks`. */
 export function describeRevisions(

@@ -46,6 +46,7 @@ export function withInheritedVariables(
   const names = document.variables.filter(
     (name) =>
       !withoutVariables.includes(name) &&
+      (name !== 'PWD' || source.origin?.folder === document.source.origin?.folder) &&
       (!currentDotEnv.has(name) || currentDotEnv.get(name) === previousDotEnv.get(name)),
   )
   const { id, number } = stored.revision

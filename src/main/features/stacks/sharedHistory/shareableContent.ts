@@ -62,7 +62,7 @@ export async function toShareableContent(
   const envFiles = source.files.filter(
     (each) => !files.includes(each) && (each === dotEnv || file.read.byOthers.has(cleanPath(each.path))),
   )
-  const select = (isShared: ValueTest) => selectValues(document, source, file, envFiles, isShared)
+  const select = (isShared: ValueTest) => selectValues(document, source, file, { envFiles, files }, isShared)
   return {
     record: { document: withoutValues(document, files), values: select(isInImage) },
     values: select(isVisible),
@@ -74,7 +74,7 @@ function selectValues(
   document: RevisionDocument,
   source: StackSource,
   { read, services }: ComposeFile,
-  originals: readonly StackFile[],
+  { envFiles: originals, files }: Record<'envFiles' | 'files', readonly StackFile[]>,
   isShared: ValueTest,
 ): SharedValues {
   const { dotEnv } = new Files(source, null)
@@ -91,6 +91,13 @@ function selectValues(
       ),
   )
   const isUsed = (name: string): boolean => read.variables.has(name) || referenced.has(name)
+  // The translation has written such a value into the record's files, or has selected their services with it.
+  const isInFiles: ValueTest = (name, value) =>
+    record?.expanded.includes(name) === true &&
+    !mayBeSecret(name, value) &&
+    (name === 'COMPOSE_PROFILES' || files.some(({ text }) => text.includes(value)))
+  const isIncluded: ValueTest = (name, value) =>
+    isUsed(name) ? isShared(name, value) : isInFiles(name, value)
   const withheld = new Map(Object.entries(document.withheld ?? {}).map(([path, names]) => [path, [...names]]))
   const envFiles = originals.map((original): StackFile => {
     const { path } = original
@@ -116,14 +123,12 @@ function selectValues(
         isEffective && original === dotEnv && !Object.hasOwn(source.env, name)
           ? dotEnvValues.get(name)
           : undefined
-      return value !== undefined && isUsed(name) && isShared(name, value)
-        ? withoutTrailingComment(statement)
-        : prefix
+      return value !== undefined && isIncluded(name, value) ? withoutTrailingComment(statement) : prefix
     })
     return { path, encoding: 'utf8', text: lines.join('\n') }
   })
   const shareable = (entries: Iterable<[string, string]>) =>
-    Object.fromEntries([...entries].filter(([name, value]) => isUsed(name) && isShared(name, value)))
+    Object.fromEntries([...entries].filter(([name, value]) => isIncluded(name, value)))
   const env = shareable(Object.entries(source.env))
   const remaining = dotEnvOf({ ...source, env, files: [...source.files, ...envFiles] })
   const removed = [...dotEnvValues].filter(
@@ -133,7 +138,10 @@ function selectValues(
   // If a variable is not listed, an update of a template would generate a new password for it, and a project's next
   // build would lack the argument.
   const listsAll = source.template !== undefined || record !== null
-  const given = document.variables.filter((name) => listsAll || isUsed(name))
+  // A rollback does not need the variables that only the translation used.
+  const given = document.variables.filter(
+    (name) => isUsed(name) || (listsAll && (name in env || !record?.expanded.includes(name))),
+  )
   return {
     env: { ...shareable(removed), ...env },
     envFiles,

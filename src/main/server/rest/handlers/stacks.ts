@@ -1,6 +1,7 @@
 // Deploys a stack file with the same result as `docker stack deploy`.
 import { homedir } from 'node:os'
 import { z } from 'zod'
+import { KEEP_ENV_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describeAction.ts'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -90,7 +91,8 @@ export const deploy: Handler = {
     const { name: stack, prune, resolveImage: resolve } = input
     const connectionId = await resolveConnection(request)
     const { project = false } = input
-    const choices = typeof project === 'object' ? project.choices : {}
+    // A request's own variables apply, also if the last deploy kept the deployed ones.
+    const choices = { [KEEP_ENV_CHOICE]: { on: false }, ...(typeof project === 'object' && project.choices) }
     const { source } = project
       ? await client.stacks.adapt(
           { connectionId, stack, source: toProjectSource(input), choices },

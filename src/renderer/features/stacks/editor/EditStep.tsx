@@ -43,7 +43,7 @@ import { stackDraftKey, type StackDraft } from '../../stackDrafts/stackDraft.ts'
 import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
 import { useCompletionNames } from './useCompletionNames.ts'
 import { useStackCheck } from './useStackCheck.ts'
-import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
+import { KeepEnvCheckbox, ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
 import classes from './Editor.module.css'
 import { useRoleBlock } from '../../actions/useDisabledReason.ts'
 import { useStackScope } from '../../../api/useStackScope.ts'
@@ -151,7 +151,14 @@ export function EditStep(props: EditStepProps) {
   const variablePanels = (
     <>
       <ProfilesPanel source={source} profiles={check?.profiles ?? []} onChange={updateSource} />
-      <VariablesPanel source={source} variables={check?.variables ?? []} onChange={updateSource} />
+      <VariablesPanel
+        source={source}
+        variables={check?.variables ?? []}
+        missing={translation?.keptEnv?.missing}
+        onChange={updateSource}
+      >
+        <KeepEnvCheckbox draft={draft} onDraft={onDraft} />
+      </VariablesPanel>
     </>
   )
   const newTitle = translation === undefined ? 'New stack' : 'New project'

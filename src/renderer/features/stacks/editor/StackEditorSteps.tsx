@@ -22,6 +22,7 @@ import { PlanStep } from '../plan/PlanStep.tsx'
 import type { JumpTarget } from '../../codeEditor/CodeEditor.tsx'
 import { findSourceFile } from '../../codeEditor/sourceEdits.ts'
 import { EditStep, type EditStepProps } from './EditStep.tsx'
+import { KeepEnvCheckbox } from './VariablesPanel.tsx'
 import { useTranslation } from './useTranslation.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { notifyError } from '../../../ui/notice/notifyError.ts'
@@ -147,6 +148,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
             </StepHead>
           )}
           notice={notice}
+          options={<KeepEnvCheckbox draft={draft} onDraft={onDraft} />}
           blockedReason={blockedReason}
           onShow={showLocation}
           onSource={updateSource}

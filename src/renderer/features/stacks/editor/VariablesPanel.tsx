@@ -1,7 +1,10 @@
 // Lists the `${VARIABLE}` references in a stack's files and the source of each value. The user can override
 // any value.
-import { ActionIcon, Checkbox } from '@mantine/core'
+import { ActionIcon, Box, Checkbox } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
+import type { ReactNode } from 'react'
+import { KEEP_ENV_CHOICE } from '../../../../shared/compose/projectRecord.ts'
+import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { withoutVariable, withProfile, withVariable } from '../../codeEditor/sourceEdits.ts'
@@ -11,6 +14,9 @@ import { ValueInput } from '../../../ui/form/ValueInput.tsx'
 export interface VariablesPanelProps {
   readonly source: StackSource
   readonly variables: StackCheck['variables']
+  /** Variables that need a field, although the stack file may not refer to them. */
+  readonly missing?: readonly string[] | undefined
+  readonly children?: ReactNode
   readonly onChange: (source: StackSource) => void
 }
 
@@ -24,14 +30,29 @@ const sourceLabels: Readonly<Record<Variable['from'], string>> = {
   missing: 'not set',
 }
 
-export function VariablesPanel({ source, variables, onChange }: VariablesPanelProps) {
-  if (variables.length === 0) return null
+export function VariablesPanel({ source, missing, onChange, children, ...props }: VariablesPanelProps) {
+  const others = [...new Set([...(missing ?? []), ...Object.keys(missing ? source.env : {})])]
+    .filter((name) => !props.variables.some((each) => each.name === name))
+    .toSorted()
+    .map((name): Variable => ({
+      name,
+      value: null,
+      from: name in source.env ? 'given' : 'missing',
+      places: [],
+    }))
+  const variables = [...props.variables, ...others]
+  if (variables.length === 0 && missing === undefined) return null
   return (
     <section aria-label="Variables" className={classes.side}>
       <header>
         <h2>Variables</h2>
         <span>{variables.length}</span>
       </header>
+      {missing && (
+        <Box className={classes.profiles} mb="xs">
+          {children}
+        </Box>
+      )}
       <ul className={classes.variables}>
         {variables.map((variable) => {
           const override = source.env[variable.name]
@@ -69,6 +90,27 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
         })}
       </ul>
     </section>
+  )
+}
+
+interface KeepEnvCheckboxProps {
+  readonly draft: StackDraft
+  readonly onDraft: (draft: StackDraft) => void
+}
+
+export function KeepEnvCheckbox({ draft, onDraft }: KeepEnvCheckboxProps) {
+  const { translation } = draft
+  if (translation?.keptEnv === undefined) return null
+  return (
+    <Checkbox
+      label="Keep the deployed variables"
+      description="Uses the live revision’s values instead of the project’s env files."
+      checked={translation.choices[KEEP_ENV_CHOICE]?.on ?? translation.keptEnv.isOn}
+      onChange={({ currentTarget: { checked: on } }) => {
+        const choices = { ...translation.choices, [KEEP_ENV_CHOICE]: { on } }
+        onDraft({ ...draft, translation: { ...translation, choices } })
+      }}
+    />
   )
 }
 

@@ -60,6 +60,8 @@ export interface PlanStepProps {
   readonly renderHead: (note: ReactNode) => ReactNode
   /** Shown above the plan. */
   readonly notice?: ReactNode
+  /** Shown with the plan's own checkboxes. */
+  readonly options?: ReactNode
   /** Disables the confirm button. */
   readonly blockedReason?: string | null
   /** Opens the editor at a problem's location. Omit this prop if the files cannot be edited. */
@@ -225,6 +227,7 @@ export function PlanStep(props: PlanStepProps) {
               )}
             </>
           )}
+          {props.options}
           {hasExtraServices && pruneCheckbox}
           {canRebuild && (
             <Checkbox
