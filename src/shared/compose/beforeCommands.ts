@@ -1,9 +1,6 @@
 // The commands that run before each release of a project's service. Each is a choice of the project's record.
 import type { AdaptChoices } from '../model/swarm/stack.ts'
 
-/** A service label of the generated migration. Its value is the key of the service that it precedes. */
-export const BEFORE_LABEL = 'swarmdeck.before'
-
 export const beforeChoiceId = (service: string): string => `services.${service}.before`
 
 export const findBeforeService = (choiceId: string): string | undefined =>

@@ -1,11 +1,10 @@
 // Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
 import { BASE_IMAGE_LABEL } from './baseImage.ts'
-import { BEFORE_LABEL } from '../compose/beforeCommands.ts'
 import { optionValue, runsOnlyClients, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/data/databaseStorage.ts'
-import { RUN_ONCE_LABEL } from '../model/swarm/service.ts'
+import { RUN_ONCE_LABEL, BEFORE_LABEL } from '../model/swarm/service.ts'
 import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
 
 /**

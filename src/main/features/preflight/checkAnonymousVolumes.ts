@@ -1,6 +1,6 @@
 // Warns about data in anonymous volumes, because each new task gets new ones. `checkDatabaseMount` covers databases.
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { BEFORE_LABEL } from '../../../shared/compose/beforeCommands.ts'
+import { BEFORE_LABEL } from '../../../shared/model/swarm/service.ts'
 import { isCacheTarget, isMarked } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'

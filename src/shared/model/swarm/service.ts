@@ -324,6 +324,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
  * its 0 replicas. Running it raises the replica count, so this label identifies it from then on.
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
+/** Marks the migration for a command before each release. Its value is the key of the service that it precedes. */
+export const BEFORE_LABEL = 'swarmdeck.before'
 
 /** Marks a service that Swarmdeck creates and removes within one operation, such as the test of a share. */
 export const TEMPORARY_LABEL = 'swarmdeck.temporary'

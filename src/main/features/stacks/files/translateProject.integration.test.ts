@@ -128,7 +128,7 @@ test('an operator cannot build from a folder on this computer', async () => {
     const access = { id: 'token', role, clusters, stacks: null, find: () => ({}), checkSource: () => {} }
     const caller = { ...app.context.caller, access }
     return app.handlers.stacks.plan(
-      { ...target, source, prune: false, resolveImage: 'always' },
+      { ...target, source, prune: false, resolveImage: 'always', adopt: true },
       { signal, caller },
     )
   }

@@ -1,6 +1,6 @@
 // The second phase of a plan: compares the requests with the observed swarm, and decides what the deploy changes.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { BEFORE_LABEL } from '../../../../shared/compose/beforeCommands.ts'
+import { BEFORE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { findUnusedRelay } from '../../../../shared/network/portRelay.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'

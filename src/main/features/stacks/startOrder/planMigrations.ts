@@ -1,7 +1,7 @@
 // Decides which migrations a deploy runs. Docker runs one whenever its task template changes, so a migration that
 // must not run keeps its current spec.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { BEFORE_LABEL } from '../../../../shared/compose/beforeCommands.ts'
+import { BEFORE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'

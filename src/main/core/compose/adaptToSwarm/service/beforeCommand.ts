@@ -2,11 +2,8 @@
 // so that both get the same image, variables and storage.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap } from 'yaml'
-import {
-  BEFORE_LABEL,
-  beforeChoiceId,
-  readBeforeCommands,
-} from '../../../../../shared/compose/beforeCommands.ts'
+import { beforeChoiceId, readBeforeCommands } from '../../../../../shared/compose/beforeCommands.ts'
+import { BEFORE_LABEL } from '../../../../../shared/model/swarm/service.ts'
 import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import { FILES_LABEL_PREFIX } from '../../../../../shared/compose/folderVolumes.ts'
 import { AFTER_LABEL, formatStartOrder } from '../../../../../shared/compose/startOrder.ts'
@@ -16,6 +13,7 @@ import {
   hasKey,
   list,
   mapIn,
+  pairOf,
   plainOf,
   quoted,
   setKey,
@@ -64,7 +62,10 @@ export function addBeforeCommands(top: RuleContext): void {
       key: 'command',
       effect: isRefused ? 'refused' : 'changed',
       title: isRefused ? problem : `Command before each release of ${service}`,
-      reason: isRefused ? `Change or remove the command that runs before each release of ${service}.` : '',
+      reason: isRefused
+        ? `Change or remove the command before each release of ${service}.`
+        : 'It runs with the new image.',
+      at: pairOf(mapIn(top.node, 'services'), service)?.key,
       switchable: false,
       ways: id in choices ? WAYS : [],
       report: () => (isRefused ? ['error', 'beforeCommand'] : undefined),
