@@ -118,3 +118,19 @@ test('withholds a line of a project’s env file whose default may be an old pas
   const { withheld } = await share(files, { env: { PASSWORD: 'shown1', LOG: 'shown2' } })
   expect(withheld).toEqual({ 'a.env': ['PASSWORD'] })
 })
+
+test('shares a value that only the translation used if the stack file has it', async () => {
+  const { env, envFiles, variables } = await share(
+    {
+      'compose.yml': `services: { web: { image: web, volumes: ["/srv/data:/data"] } }
+x-swarmdeck: { origin: folder, translator: "3", expanded: [DATA, PIN, NOTE, API_TOKEN], dropped: [OTHER] }`,
+      '.env': 'PIN=1234\nOTHER=web\nAPI_TOKEN=web',
+    },
+    { env: { DATA: '/srv/data', NOTE: 'hidden' } },
+  )
+  expect([env, envFiles[0]?.text, variables]).toEqual([
+    { DATA: '/srv/data' },
+    'PIN\nOTHER\nAPI_TOKEN',
+    ['DATA'],
+  ])
+})
