@@ -55,6 +55,10 @@ test('a clone is deployed with the deployed variables', async ({ demo, swarmdeck
   await deploy()
 
   await demo.goTo('stacks/notes')
+  await expect(demo.region('Version')).toContainText('keep the live variables')
+  await main.getByRole('link', { name: 'Edit variables' }).click()
+  await expect(checkbox).toBeChecked()
+  await demo.goTo('stacks/notes')
   await main.getByRole('link', { name: 'Deploy', exact: true }).click()
   await expect(stack.summary).toContainText('No changes')
   await expect(checkbox).toBeChecked()

@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { formatCode } from '../../../shared/compose/builtImages.ts'
 import { useDeployedSource } from './useDeployedSource.ts'
-import { readProjectRecord } from '../../../shared/compose/projectRecord.ts'
+import { getProjectFolder, keepsEnv, readProjectRecord } from '../../../shared/compose/projectRecord.ts'
 import { readBeforeCommands } from '../../../shared/compose/beforeCommands.ts'
 import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import type { StackRevision } from '../../../shared/model/swarm/stack.ts'
@@ -54,7 +54,7 @@ export function ProjectCards({ connectionId, stack }: CardProps) {
             </p>
           </div>
         ))}
-        <BeforeCommands connectionId={connectionId} stack={stack} />
+        <ReleaseSettings connectionId={connectionId} stack={stack} />
       </Panel>
       <AddressCard connectionId={connectionId} stack={stack} revision={live[0] ?? revisions[0]} />
       {revisions[0] && <LastDeployCard connectionId={connectionId} stack={stack} newest={revisions[0]} />}
@@ -62,14 +62,23 @@ export function ProjectCards({ connectionId, stack }: CardProps) {
   )
 }
 
-/** A rollback does not change the commands. */
-function BeforeCommands({ connectionId, stack: { name } }: CardProps) {
+/** A rollback does not change these settings. */
+function ReleaseSettings({ connectionId, stack: { name } }: CardProps) {
   const source = useDeployedSource(connectionId, name, { skipsRollbacks: true })
   const isBlocked = useDisabledReason() !== null
   const record = source && readProjectRecord(source)
   const commands = [...readBeforeCommands(record?.choices)]
+  const choicesUrl = `${address.editStack(connectionId, name)}?files=project`
   return (
     <>
+      {source && keepsEnv(source) && (
+        <p className={classes.second}>
+          Deploys keep the live variables.{' '}
+          {!isBlocked && getProjectFolder(source) !== undefined && (
+            <Link to={choicesUrl}>Edit variables</Link>
+          )}
+        </p>
+      )}
       {commands.map(([service, command]) => (
         <p key={service} className={classes.second}>
           Before each release of {service}: <code>{command}</code>
@@ -77,7 +86,7 @@ function BeforeCommands({ connectionId, stack: { name } }: CardProps) {
       ))}
       {!isBlocked && (record?.origin === 'folder' || record?.origin === 'git') && (
         <p className={classes.second}>
-          <Link to={`${address.editStack(connectionId, name)}?files=project`}>
+          <Link to={choicesUrl}>
             {commands.length > 0 ? 'Edit command' : 'Run a command before each release'}
           </Link>
         </p>
