@@ -106,8 +106,10 @@ async function showResult(
     if (isProject && result.state === 'converged') {
       const live = await findLiveRevision(session)
       const subject = live ? `Revision ${live.number}` : stack
-      const location = addresses ? ` at ${formatList(addresses, MAX_LISTED_ADDRESSES)}` : ''
-      const text = unverified ? `${subject} is running. ${unverified}.` : `${subject} is live${location}`
+      const urls = addresses && formatList(addresses, MAX_LISTED_ADDRESSES)
+      const text = unverified
+        ? `${subject} is running. ${unverified}.${urls ? `\nAddress: ${urls}` : ''}`
+        : `${subject} is live${urls ? ` at ${urls}` : ''}`
       terminal.out('', { text: toProjectNames(text, plan), color: unverified ? 'yellow' : 'green' })
       return 0
     }

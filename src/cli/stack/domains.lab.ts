@@ -70,7 +70,9 @@ test.skipIf(!canStartLab || !hasTraefik)(
     // Traefik takes over port 80 from the service.
     await run(shop, 0, 'up')
     const first = await run(shop, 0, 'up --domain web=shop.test --email ops@lab.test')
-    expect(first).toMatch(/https:\/\/shop.test.*No DNS record.*The route works on node1/)
+    expect(first).toMatch(
+      /is running.*No DNS record.*The route works on node1.*\nAddress: https:\/\/shop.test/,
+    )
     await expectSite('shop.test', 'Shop')
     expect(await run(shop, 0, 'up')).toContain('No changes')
 
