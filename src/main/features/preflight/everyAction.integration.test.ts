@@ -226,6 +226,7 @@ const OTHERS: Readonly<Record<string, readonly ActionKind[]>> = {
   'recreates saved services unchanged, and checks their ports and data itself': ['cluster.rebuild'],
   'starts only temporary helpers': ['backup.test', 'backup.testDefinition', 'cluster.testOverlay'],
   'runs Compose on a node': ['compose.up', 'compose.down', 'compose.restore'],
+  'changes only a label that no task depends on': ['service.requestCertificate'],
   'changes no service': [
     'service.exec',
     'stack.build',

@@ -3,6 +3,7 @@ import { readdir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
+import { listRegularFiles } from '../../../core/platform/listRegularFiles.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { OVERRIDE_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
@@ -161,9 +162,9 @@ async function findComposeFiles(folder: string, root: string | null): Promise<st
  * In the error, `details.choices` lists all Compose files in the repository, so that the user can choose one.
  */
 async function composeFileNotFoundError(directory: string, root: string): Promise<AppError> {
-  const all = await readdir(root, { recursive: true, withFileTypes: true })
+  const all = await listRegularFiles(root)
   const yaml = all
-    .filter((each) => each.isFile() && yamlExtension.test(each.name))
+    .filter((each) => yamlExtension.test(each.name))
     .map((each) => relativePosixPath(root, join(each.parentPath, each.name)))
     .filter((path) => !/(^|\/)(\.|node_modules\/)/.test(path))
     .toSorted((a, b) => a.split('/').length - b.split('/').length || a.localeCompare(b, 'en'))

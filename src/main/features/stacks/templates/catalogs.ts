@@ -5,6 +5,7 @@ import { basename, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { z, ZodError } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { listRegularFiles } from '../../../core/platform/listRegularFiles.ts'
 import { catalogSource, type Catalog, type CatalogSource } from '../../../../shared/model/apps/template.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
@@ -190,11 +191,10 @@ async function fetchCatalogFiles(
   return withClone({ url, ref, path }, git, signal, async (target, root, _git, { textLinks }) => {
     const isFile = (await stat(target)).isFile()
     // Read only regular files, because a symbolic link may point outside the clone.
-    const entries = isFile ? [] : await readdir(target, { recursive: true, withFileTypes: true })
+    const entries = isFile ? [] : await listRegularFiles(target)
     const templatePaths = isFile
       ? ['']
       : entries
-          .filter((each) => each.isFile())
           .map((each) => join(each.parentPath, each.name))
           .filter((file) => !textLinks.has(file))
           .map((file) => relativePosixPath(target, file))
