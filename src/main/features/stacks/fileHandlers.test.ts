@@ -14,7 +14,10 @@ it('uses the last deploy’s variables without revealing their secrets', async (
   const stacks = stub<StackTools>({
     git: { env: {} },
     history: stub({ sync: async () => {} }),
-    revisions: stub({ listAll: () => [], get: () => revisionFixture(3, { variables: ['PORT', 'NPM_TOKEN'] }) }),
+    revisions: stub({
+      listAll: () => [],
+      get: () => revisionFixture(3, { variables: ['PORT', 'NPM_TOKEN'] }),
+    }),
     variables: stub({ get: () => ({}), getKnown: () => ({ PORT: '127.0.0.1:8080', NPM_TOKEN: 'hush' }) }),
     shares: { list: () => [] },
   })
