@@ -89,10 +89,12 @@ describe.skipIf(!canStartLab)('a deployed project', { timeout: 300_000 }, () => 
     write({ 'compose.yaml': `services:\n${web('', '2.0')}` })
     await expectExit(0, 'up')
     const interrupt = new AbortController()
-    const onOutput = (text: string) => void (text.includes('0 of 1 running') && interrupt.abort())
-    expect((await project.run('rollback', { interrupt: interrupt.signal, onOutput })).err).toContain(
-      'was interrupted',
-    )
+    const rollback = project.run('rollback', { interrupt: interrupt.signal })
+    const format = '{{.Spec.TaskTemplate.ContainerSpec.Image}}'
+    const readImage = () => lab.exec('node1', 'docker', 'service', 'inspect', '-f', format, 'blog_web')
+    await expect.poll(readImage, { timeout: 60_000 }).toContain('web:1.0')
+    interrupt.abort()
+    expect((await rollback).err).toContain('was interrupted')
     for (const _ of ['finishes it', 'changes nothing']) {
       expect(await expectExit(0, 'rollback')).toContain('Rollback to revision 1')
       expect(await inWeb('cat /www/index.html')).toContain('1.0')
