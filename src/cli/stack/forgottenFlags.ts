@@ -34,7 +34,7 @@ export async function withForgottenFlags(
   const message = `${project.stack} was last deployed with ${shellLine(args.slice(0, missing.length * 2))}.`
   const command = shellLine(['swarmdeck', 'up', ...args])
   const canRun = canConfirm(session) && missing.every(([, value]) => value !== undefined)
-  // The files and profiles may have come from variables, which are kept.
+  // --keep-env reuses the last deploy's options without asking, because a missing env file may have set them.
   const isAccepted = options.keepEnv || (canRun && (await terminal.confirm?.(`${message} Run ${command}?`)))
   const completed = isAccepted && parseOptions('up', args)
   if (completed) return readProject({ ...completed, stack: project.stack }, terminal)

@@ -67,7 +67,7 @@ export function withCommits(fields: readonly PlanField[], releases: readonly Rel
   })
 }
 
-/** Leaves out the label, and a build's constraint, which only follow a changed image. */
+/** If the image changed, omits the fields that change with it: its label, and a built image's constraint. */
 export const withoutImageFields = (drift: readonly string[], image = ''): string[] =>
   drift.filter(
     (field) =>

@@ -1,5 +1,5 @@
 // Ends the failure of a deploy, service update or node change once its target is healthy again or has been removed.
-// The end is stored, so that the failure does not return when the target breaks for another reason.
+// The audit log records this, so that an old failure is not shown again if the target later breaks.
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'

@@ -111,7 +111,7 @@ test('a service of a detached deploy may be removed', async () => {
     'stack.yml': JSON.stringify({ services: { db: { image: 'nginx' }, web: { image: 'nginx' } } }),
   })
   expect(await other.run('deploy -c stack.yml --detach shop')).toMatchObject({ code: 0 })
-  // The result's wording must not matter.
+  // Clears each record's detail text, to show that the status does not depend on it.
   for (const record of await listInternalConfigs(engine, [RECORD_PREFIX], signal))
     await relabelInternalConfig(
       engine,
