@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
-import type { Finding, MachineCheck, ReachProbe, Remedy } from '../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, ReachProbe, Remedy } from '../../shared/model/setup/setup.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
@@ -48,7 +48,7 @@ export class LabProbes {
     return this.probes.machine({ machineId: node, host, onStep: () => {} }, neverAborted)
   }
 
-  async finding(node: string, about: Finding['about'], user = this.#user): Promise<Finding> {
+  async finding(node: string, about: MachineFinding['about'], user = this.#user): Promise<MachineFinding> {
     const { findings } = await this.inspect(node, user)
     const found = findings.find((each) => each.about === about)
     if (found) return found

@@ -2,7 +2,7 @@
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/state/operation.ts'
 import type {
-  Finding,
+  MachineFinding,
   MachineCheck,
   ReachProbe,
   Repair,
@@ -152,7 +152,7 @@ const withCheck = (setup: Setup, id: string, overrides: Partial<MachineCheck>): 
 })
 
 /** Makes one server's check fail with the given problem. */
-export const withFailedCheck = (setup: Setup, id: string, found: Partial<Finding>): Setup =>
+export const withFailedCheck = (setup: Setup, id: string, found: Partial<MachineFinding>): Setup =>
   withCheck(
     {
       ...setup,

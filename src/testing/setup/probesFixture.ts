@@ -1,5 +1,5 @@
 // Fakes the server checks and connectivity tests of swarm setup.
-import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup/setup.ts'
 import {
   sampleFacts,
   sampleFinding as finding,
@@ -40,7 +40,7 @@ export function fakeProbes(
   inspect: (
     machineId: string,
     host: Host,
-  ) => Promise<{ facts: MachineFacts | null; findings: readonly Finding[] }>,
+  ) => Promise<{ facts: MachineFacts | null; findings: readonly MachineFinding[] }>,
   overrideProbe: (from: string, to: string, port: ReachPort) => Partial<ReachProbe> | null = () => null,
 ): FakeProbes {
   const calls: string[] = []

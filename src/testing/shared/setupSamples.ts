@@ -1,5 +1,10 @@
 // Builders for setup check results. By default, every check passes.
-import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup/machineCheck.ts'
+import type {
+  MachineFinding,
+  MachineFacts,
+  ReachPort,
+  ReachProbe,
+} from '../../shared/model/setup/machineCheck.ts'
 
 const GIB = 2 ** 30
 
@@ -33,7 +38,7 @@ export const sampleFacts = (overrides: Partial<MachineFacts> = {}): MachineFacts
   ...overrides,
 })
 
-export const sampleFinding = (overrides: Partial<Finding> = {}): Finding => ({
+export const sampleFinding = (overrides: Partial<MachineFinding> = {}): MachineFinding => ({
   about: 'docker',
   severity: 'fine',
   text: 'Docker 29.1.3 runs',

@@ -2,7 +2,7 @@
 import { allNodes } from '../../../shared/actions/images.ts'
 import type { AlertCursor, AutomationRule } from '../../../shared/state/automation.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
-import type { AutomationDeps, Problem } from './deps.ts'
+import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import type { Runner } from './ruleRunner.ts'
 
 /** Marks all existing alerts as handled, so that a new or re-enabled rule reacts only to future alerts. */
@@ -20,7 +20,7 @@ export function checkAlerts(
   runner: Runner,
   rule: AutomationRule,
   alertRuleId: string,
-): Problem | null {
+): RuleBlocker | null {
   if (!deps.alertRules().some(({ id }) => id === alertRuleId))
     return {
       code: 'alertRuleMissing',

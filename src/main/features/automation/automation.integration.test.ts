@@ -13,7 +13,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 import { Automation } from './automation.ts'
 import { createRuleStore, type RuleStore } from './ruleStore.ts'
-import type { AutoscaledService, Load, Problem } from './deps.ts'
+import type { AutoscaledService, Load, RuleBlocker } from './deps.ts'
 
 const caller = { via: 'browser', user: 'ada' } as const
 const found = { ruleName: 'Disk filling', severity: 'degraded', because: '', remedy: '', link: null } as const
@@ -41,7 +41,7 @@ let started: Action[]
 let ruleIds: Array<string | undefined>
 let isLive: boolean
 let stalled: string | null
-let load: Load | Problem | null
+let load: Load | RuleBlocker | null
 let labeled: AutoscaledService[]
 let alerts: AlertStore
 let finish: (operation: Partial<Operation> | Error) => void

@@ -7,7 +7,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
 import { MAX_RUNS_PER_RULE, type StoredRule } from './ruleStore.ts'
 import { followedStacks, type FollowedStack } from './commitTrigger.ts'
-import type { AutomationDeps, Problem } from './deps.ts'
+import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { scaledService, setFollowLabels, syncLabelRules } from './autoscalerLabelRules.ts'
 import { AutoscalingTrigger } from './autoscalingTrigger.ts'
 import { lastTimes } from './scheduleRunTimes.ts'
@@ -205,7 +205,7 @@ export class Automation {
     this.#runner.close()
   }
 
-  #checkTrigger(stored: StoredRule, now: Date, queue: Turn[]): Problem | null {
+  #checkTrigger(stored: StoredRule, now: Date, queue: Turn[]): RuleBlocker | null {
     const { rule } = stored
     const { when } = rule
     // `CommitWatch` polls the repositories of these rules separately, so leave their status unchanged.

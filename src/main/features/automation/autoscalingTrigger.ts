@@ -1,7 +1,7 @@
 // Runs autoscaling rules, which change a service's replica count based on its CPU or memory usage.
 import type { AutomationRule, ByLoad } from '../../../shared/state/automation.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
-import type { AutomationDeps, Problem } from './deps.ts'
+import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'
 import type { Runner } from './ruleRunner.ts'
 
@@ -31,7 +31,7 @@ export class AutoscalingTrigger {
    * Scales the service at most once per measurement.
    * @returns the problem that prevents scaling, or null
    */
-  check(rule: AutomationRule, when: ByLoad, now: Date): Problem | null {
+  check(rule: AutomationRule, when: ByLoad, now: Date): RuleBlocker | null {
     const { ruleStore: store, loadOf } = this.#deps
     const [action] = rule.actions
     if (action?.kind !== 'service.scale' || store.isRunning(rule.id)) return rule.problem

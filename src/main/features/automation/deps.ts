@@ -25,7 +25,11 @@ export interface AutomationDeps {
    * Returns the service's latest load, or a problem that explains why the load is unavailable. Returns null if
    * the service is scaled to 0.
    */
-  readonly loadOf: (connectionId: string, service: string, metric: ByLoad['figure']) => Load | Problem | null
+  readonly loadOf: (
+    connectionId: string,
+    service: string,
+    metric: ByLoad['figure'],
+  ) => Load | RuleBlocker | null
   /** Services with autoscaler labels, or null if the cluster is not connected. */
   readonly listAutoscaled: (connectionId: string) => readonly AutoscaledService[] | null
   /** Whether the action would restart a job that is still running, no matter who started it. */
@@ -73,7 +77,7 @@ export interface AutomationDeps {
 }
 
 /** The reason that a rule cannot run. The `since` timestamp is added when the problem is stored. */
-export type Problem = Omit<RuleProblem, 'since'>
+export type RuleBlocker = Omit<RuleProblem, 'since'>
 
 export interface RaisedAlert extends Readonly<AlertCursor> {
   readonly text: string

@@ -4,7 +4,7 @@ import { toSentence } from '../../../shared/text/strings.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { RuleBackupState } from '../backups/index.ts'
 import { getDueBackup, getRunErrors, isBackupRule, needsOtherActions } from './backupRuns.ts'
-import type { AutomationDeps, Problem } from './deps.ts'
+import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import type { Readiness } from './readiness.ts'
 import type { Runner } from './ruleRunner.ts'
 import type { StoredRule } from './ruleStore.ts'
@@ -49,7 +49,7 @@ export class DueBackups {
    * Starts a retry if the rule's backup is still due, and a probe has found that it can make progress.
    * @returns what the retry is waiting for, or null
    */
-  retry({ rule, nextAt }: StoredRule): Problem | null {
+  retry({ rule, nextAt }: StoredRule): RuleBlocker | null {
     if (!isBackupRule(rule)) return null
     const { ruleStore } = this.#deps
     const run = ruleStore.lastResult(rule.id)
@@ -59,7 +59,7 @@ export class DueBackups {
     if (ruleStore.runsOf([rule.id], 1)[0]?.code === 'stackStopped') return null
 
     const probe = this.#findProbe(run)
-    const waiting: Problem = {
+    const waiting: RuleBlocker = {
       code: 'backupRetry',
       text: `${toSentence(probe?.obstacle ?? run.errors?.backup?.message ?? run.detail)} The backup will be retried.`,
     }

@@ -5,7 +5,7 @@ import { MAX_METRICS_AGE_MS, getTaskUsagePercent } from '../alerts/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import { estimateCapacity } from '../services/index.ts'
-import type { Load, Problem } from './deps.ts'
+import type { Load, RuleBlocker } from './deps.ts'
 import { findService } from './findService.ts'
 import { CLUSTER_UNREACHABLE } from './ruleRunner.ts'
 
@@ -20,9 +20,9 @@ export function measureLoad(
   connectionId: string,
   name: string,
   metric: ByLoad['figure'],
-): Load | Problem | null {
+): Load | RuleBlocker | null {
   if (!isLive(clusters.snapshot(connectionId))) return CLUSTER_UNREACHABLE
-  const stale: Problem = {
+  const stale: RuleBlocker = {
     code: 'staleData',
     text: `Not scaling, because there are no current metrics for ${name}. Check the connections to its nodes.`,
   }

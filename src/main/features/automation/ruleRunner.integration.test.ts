@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AutomationDraft } from '../../../shared/state/automation.ts'
 import { MAX_RUNS_PER_RULE } from './ruleStore.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
-import type { Load, Problem } from './deps.ts'
+import type { Load, RuleBlocker } from './deps.ts'
 import { assignLegacyOwners } from './ruleOwners.ts'
 import { Runner } from './ruleRunner.ts'
 
@@ -249,7 +249,7 @@ it('alerts at once if the alert that a rule waits for was removed', async () => 
 })
 
 it('does not scale without current metrics, and alerts if that lasts', async () => {
-  let load: Load | Problem = { code: 'staleData', text: 'No metrics' }
+  let load: Load | RuleBlocker = { code: 'staleData', text: 'No metrics' }
   const { add, checkAfter, problemOf, alerts, started } = await setup({ loadOf: () => load })
   const rule = add({
     when: { kind: 'load', figure: 'cpu', target: 60, min: 1, max: 10 },

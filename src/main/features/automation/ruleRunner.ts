@@ -11,7 +11,7 @@ import {
 } from '../../../shared/state/operation.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
-import type { AutomationDeps, Problem } from './deps.ts'
+import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { isBackupAction, isBackupRule, isRetry } from './backupRuns.ts'
 import { canPostpone } from './runOrder.ts'
 import { isTransientError } from '../../core/jobs/retryPolicy.ts'
@@ -48,7 +48,7 @@ interface RunReport {
   readonly errors: NonNullable<RunOutcome['errors']>
 }
 
-export const CLUSTER_UNREACHABLE: Problem = {
+export const CLUSTER_UNREACHABLE: RuleBlocker = {
   code: 'clusterUnreachable',
   text: 'Waiting for the cluster to become reachable',
 }
@@ -115,7 +115,7 @@ export class Runner {
    * Stores or clears the rule's problem. If one problem replaces another, `since` is kept, unless the rule was
    * waiting for the cluster or a retry.
    */
-  setProblem({ id, problem: current }: AutomationRule, problem: Problem | null): void {
+  setProblem({ id, problem: current }: AutomationRule, problem: RuleBlocker | null): void {
     if (problem?.code === current?.code && problem?.text === current?.text) return
     const hasWaited =
       current?.code !== problem?.code &&
@@ -125,7 +125,7 @@ export class Runner {
   }
 
   /** Returns why the rule cannot start a run that is due, or null if the run can start. */
-  blocker(rule: AutomationRule): Problem | null {
+  blocker(rule: AutomationRule): RuleBlocker | null {
     if (!this.#deps.isConnected(rule.connectionId)) return CLUSTER_UNREACHABLE
     if (rule.overlap === 'wait' && this.isBusy(rule))
       return { code: 'previousRun', text: `Waiting for ${this.#describeBusy(rule)} to finish` }
@@ -139,10 +139,10 @@ export class Runner {
    */
   waitOrGiveUp(
     rule: AutomationRule,
-    blocker: Problem,
+    blocker: RuleBlocker,
     reason: RunReason,
     nextAt: Date | null,
-  ): Problem | null {
+  ): RuleBlocker | null {
     const waitedMs = rule.problem === null ? 0 : Date.now() - Date.parse(rule.problem.since)
     if (waitedMs < MAX_WAIT_HOURS * 3_600_000) return blocker
     const detail = `The run could not start within ${MAX_WAIT_HOURS} hours. ${blocker.text}`
@@ -159,13 +159,13 @@ export class Runner {
    * Returns a problem if runs are being skipped because the previous run is still in progress. Without this
    * report, the user would not notice a job that never finishes.
    */
-  skipping(rule: AutomationRule): Problem | null {
+  skipping(rule: AutomationRule): RuleBlocker | null {
     if (!this.isBusy(rule) || this.#deps.ruleStore.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
     return { code: 'previousRun', text: `Runs will be skipped until ${this.#describeBusy(rule)} finishes` }
   }
 
   /** Returns a problem if the run is waiting for a job that cannot start, for example because its node is down. */
-  stall({ id, connectionId, actions }: AutomationRule): Problem | null {
+  stall({ id, connectionId, actions }: AutomationRule): RuleBlocker | null {
     const { ruleStore: store, isConnected, getStallReason } = this.#deps
     if (!isConnected(connectionId)) return null
     const [reason] = actions.flatMap((action) => getStallReason(connectionId, action) ?? [])

@@ -1,7 +1,7 @@
 // Starts rules that run on a schedule.
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
-import type { AutomationDeps, Problem } from './deps.ts'
+import type { AutomationDeps, RuleBlocker } from './deps.ts'
 import { getNextTime, lastTimes } from './scheduleRunTimes.ts'
 import { getDueBackup, isBackupRule, isRetry } from './backupRuns.ts'
 import type { DueBackups } from './dueBackups.ts'
@@ -40,7 +40,7 @@ export class ScheduleTrigger {
    * @param queue the rules that are waiting for their turn in this round of checks
    * @returns the problem that keeps the rule from starting, or null
    */
-  check(stored: StoredRule, schedule: Schedule, now: Date, queue: Turn[]): Problem | null {
+  check(stored: StoredRule, schedule: Schedule, now: Date, queue: Turn[]): RuleBlocker | null {
     const { ruleStore, isSettling } = this.#deps
     const { rule, nextAt } = stored
     const upcoming = getNextTime(schedule, now)

@@ -8,7 +8,7 @@ import type { Step } from '../../core/actions/steps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import type { BackupChoice } from '../backups/index.ts'
-import type { Problem } from '../preflight/index.ts'
+import type { PreflightProblem } from '../preflight/index.ts'
 import { placementOf, type NodeMapping, type NodeToReplace } from './nodeMapping.ts'
 import type { RebuildAction } from './rebuildTools.ts'
 
@@ -32,7 +32,7 @@ export interface RebuildPlan {
   readonly consequences: readonly Consequence[]
   readonly risks: DataRisk[]
   /** The published ports that may be SSH ports on the new nodes. */
-  readonly sshProblems?: readonly Problem[]
+  readonly sshProblems?: readonly PreflightProblem[]
   readonly steps: readonly Step[]
   /** True if there is nothing to restore, because the original services and objects still exist. */
   readonly hasNoEffect?: boolean

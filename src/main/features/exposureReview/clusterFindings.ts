@@ -12,7 +12,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { listExtraAddresses } from '../firewall/index.ts'
 import type { NodeResult } from './nodeChecks.ts'
 
-export type Finding = Omit<ExposureFinding, 'dismissed'> & Pick<Exposure, 'subjects'>
+export type DetectedExposure = Omit<ExposureFinding, 'dismissed'> & Pick<Exposure, 'subjects'>
 
 export const toNodeRef = ({ id, hostname }: SwarmNode) => ({ id, name: hostname || id })
 
@@ -22,15 +22,15 @@ interface RuleContext {
   readonly publishedPorts: readonly PublishedPort[]
 }
 
-interface NodeRule extends Pick<Finding, 'kind' | 'serious' | 'reason'> {
+interface NodeRule extends Pick<DetectedExposure, 'kind' | 'serious' | 'reason'> {
   /** Returns the affected ports or addresses. An empty list means that the rule does not apply. */
   readonly find: (result: NodeResult, context: RuleContext) => readonly string[]
   readonly title: (nodes: string, values: string) => string
   /** @param keylessIds the affected nodes to which Swarmdeck does not log in with an SSH key */
-  readonly remedy: (keylessIds: string[]) => Pick<Finding, 'fix' | 'action'>
+  readonly remedy: (keylessIds: string[]) => Pick<DetectedExposure, 'fix' | 'action'>
 }
 
-const restrictPorts = (label: string): Finding['action'] => ({
+const restrictPorts = (label: string): DetectedExposure['action'] => ({
   label,
   action: { kind: 'cluster.restrictPorts', allow: [], revoke: [] },
 })
@@ -126,7 +126,7 @@ export function findNodeExposures(
   nodes: readonly SwarmNode[],
   results: ReadonlyMap<string, NodeResult>,
   publishedPorts: readonly PublishedPort[] = [],
-): Finding[] {
+): DetectedExposure[] {
   return NODE_RULES.flatMap(({ find, title, remedy, ...rule }) => {
     const affected = nodes.flatMap((node) => {
       const result = results.get(node.id)
@@ -174,7 +174,7 @@ export function findUnencryptedOverlays({
   nodes,
   networks,
   services,
-}: Pick<ClusterState, 'nodes' | 'networks' | 'services'>): Finding[] {
+}: Pick<ClusterState, 'nodes' | 'networks' | 'services'>): DetectedExposure[] {
   const publicNodes = [...nodes.values()].filter((node) => isPublic(getNodeAddress(node))).map(toNodeRef)
   if (nodes.size < 2 || publicNodes.length === 0) return []
   const used = new Set([...services.values()].flatMap((service) => service.networks))

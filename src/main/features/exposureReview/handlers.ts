@@ -14,7 +14,7 @@ import {
   findUnencryptedOverlays,
   summarizeSwarmPorts,
   toNodeRef,
-  type Finding,
+  type DetectedExposure,
 } from './clusterFindings.ts'
 import { NodeChecks } from './nodeChecks.ts'
 import { findInServices } from './serviceFindings.ts'
@@ -41,7 +41,7 @@ const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
 const dismissalsSchema = z.record(z.string(), z.array(z.string()))
 
 const kinds = exposureFinding.shape.kind.options
-const bySeverity = (a: Finding, b: Finding): number =>
+const bySeverity = (a: DetectedExposure, b: DetectedExposure): number =>
   Number(b.serious) - Number(a.serious) ||
   kinds.indexOf(a.kind) - kinds.indexOf(b.kind) ||
   byName(a.title, b.title)
@@ -120,7 +120,7 @@ export function exposureHandlers(
   async function review(id: string, signal: AbortSignal): Promise<ExposureReview> {
     const collected = await collectFindings(id, signal)
     const saved = dismissalsOf(id).read()
-    const withDismissal = ({ subjects, ...finding }: Finding) => {
+    const withDismissal = ({ subjects, ...finding }: DetectedExposure) => {
       const dismissed = new Set(saved?.[finding.id])
       return { ...finding, dismissed: subjects.every((subject) => dismissed.has(subject)) }
     }

@@ -7,20 +7,20 @@ import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectServiceById } from '../../core/docker/api/services.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
-import type { Finding } from './clusterFindings.ts'
+import type { DetectedExposure } from './clusterFindings.ts'
 
 const MAX_CONCURRENT_REQUESTS = 4
 /**
  * Caches the action that unpublishes a service's port. Every change to a service creates a new `Service`
  * object, so the spec is fetched again only after a change.
  */
-const actionCache = new WeakMap<Service, Finding['action']>()
+const actionCache = new WeakMap<Service, DetectedExposure['action']>()
 
 export async function findInServices(
   services: Iterable<Service>,
   engine: Engine,
   signal: AbortSignal,
-): Promise<Finding[]> {
+): Promise<DetectedExposure[]> {
   const found = [...services].flatMap((service) =>
     findServiceExposures(service).map((exposure) => ({
       service,
@@ -53,7 +53,7 @@ async function createUnpublishAction(
   targets: readonly number[],
   engine: Engine,
   signal: AbortSignal,
-): Promise<Finding['action']> {
+): Promise<DetectedExposure['action']> {
   const raw = await inspectServiceById(engine, service.id, signal, { about: service.name })
   const from = readPorts(recordOf(getPath(raw, 'Spec')))
   const to = from.filter(({ target }) => !targets.includes(target))

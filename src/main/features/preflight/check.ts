@@ -85,7 +85,7 @@ export interface FileCopy {
 /** A plan adds its copies to a project's services. */
 export type PlannedProjectService = ProjectService & { readonly copies?: readonly FileCopy[] }
 
-export interface Problem extends PlanFinding {
+export interface PreflightProblem extends PlanFinding {
   readonly harm?: Harm | undefined
   /** Set if the deploy must copy files from the service's containers. */
   readonly copy?: FileCopy
@@ -100,9 +100,9 @@ export interface Problem extends PlanFinding {
 export type Check = (
   services: readonly ProposedService[],
   facts: Facts,
-) => readonly Problem[] | Promise<readonly Problem[]>
+) => readonly PreflightProblem[] | Promise<readonly PreflightProblem[]>
 
-export const warning = (code: string, service: string, message: string, hint: string): Problem => ({
+export const warning = (code: string, service: string, message: string, hint: string): PreflightProblem => ({
   severity: 'warning',
   code,
   message,
@@ -112,7 +112,7 @@ export const warning = (code: string, service: string, message: string, hint: st
 })
 
 /** Turns a warning into a refusal that `acceptDataLoss` overrides. */
-export const asDataLoss = (problem: Problem, risk: Partial<DataRisk> = {}): Problem => ({
+export const asDataLoss = (problem: PreflightProblem, risk: Partial<DataRisk> = {}): PreflightProblem => ({
   ...problem,
   harm: {
     kind: 'dataLoss',
@@ -133,7 +133,12 @@ export const staysInPlace = ({ managesData, nodes, state }: Facts): boolean =>
 
 /** Creates a check that examines each service separately. */
 export const forEachService =
-  (check: (service: ProposedService, facts: Facts) => Problem | null | Promise<Problem | null>): Check =>
+  (
+    check: (
+      service: ProposedService,
+      facts: Facts,
+    ) => PreflightProblem | null | Promise<PreflightProblem | null>,
+  ): Check =>
   async (services, facts) =>
     (await Promise.all(services.map(async (service) => check(service, facts)))).filter(
       (each) => each !== null,

@@ -12,7 +12,7 @@ import type { ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
 import { replicaCount, summarizeSpec } from '../services/index.ts'
-import { warning, type Check, type Facts, type Problem } from './check.ts'
+import { warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 import { findAnonymousData, type TaskVolumes } from './findAnonymousData.ts'
 import { MAX_INSPECTED_NODES } from './inspectLocalData.ts'
 
@@ -37,7 +37,10 @@ const adviseLabel = (targets: readonly string[]): string =>
 const isJob = (spec: ServiceSpec): boolean =>
   Object.keys(spec.Mode ?? {}).some((mode) => mode.endsWith('Job')) || BEFORE_LABEL in (spec.Labels ?? {})
 
-async function findUnnamedMounts(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
+async function findUnnamedMounts(
+  services: readonly ProposedService[],
+  facts: Facts,
+): Promise<PreflightProblem[]> {
   const candidates = services.filter(({ after }) => !isJob(after) && databaseStorage(after) === null)
   const images = new Set(
     candidates.flatMap(({ id, after }) => (id === null && facts.isPreview ? imageOf(after) : [])),
@@ -117,7 +120,10 @@ function listStoppedTasks(services: readonly ProposedService[], { state, nodes }
   })
 }
 
-async function findDiscardedData(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
+async function findDiscardedData(
+  services: readonly ProposedService[],
+  facts: Facts,
+): Promise<PreflightProblem[]> {
   const byNode = Map.groupBy(listStoppedTasks(services, facts), ({ nodeId }) => nodeId)
   const found = await Promise.all(
     [...byNode].slice(0, MAX_INSPECTED_NODES).map(async ([nodeId, tasks]) => {

@@ -25,7 +25,7 @@ import {
   type Facts,
   type FileCopy,
   type PlannedProjectService,
-  type Problem,
+  type PreflightProblem,
 } from './check.ts'
 import { findAnonymousData } from './findAnonymousData.ts'
 import {
@@ -49,7 +49,7 @@ type Context = Pick<
 export async function checkContainerFiles(
   proposed: readonly ProposedService[],
   facts: Context,
-): Promise<Problem[]> {
+): Promise<PreflightProblem[]> {
   const services = [...facts.projectServices, ...(await findProjectServices(proposed, facts))]
   const results = await Promise.all(
     services.map(async (service) => {
@@ -63,7 +63,7 @@ export async function checkContainerFiles(
   )
   const files = results.flat().flatMap((each) => (Array.isArray(each) ? each : []))
   const unchecked = results.flatMap((each) =>
-    each.filter((result): result is Problem => !Array.isArray(result)).slice(0, 1),
+    each.filter((result): result is PreflightProblem => !Array.isArray(result)).slice(0, 1),
   )
   const groups = Map.groupBy(files, ({ service, target }) => `${service.name} ${target}`).values()
   return [...[...groups].flatMap((group) => describeFiles(group, files, facts)), ...unchecked]
@@ -155,7 +155,7 @@ async function checkTask(
   task: TaskContainer,
   targets: readonly string[],
   facts: Context,
-): Promise<FoundFile[] | Problem> {
+): Promise<FoundFile[] | PreflightProblem> {
   const { name, after } = service
   if (!task.isRunning && facts.state.nodes.get(task.nodeId)?.state !== 'ready') return []
   const container = { id: task.containerId.slice(0, 12), node: nodeNames([task.nodeId], facts.nodes) }
@@ -218,7 +218,11 @@ function planCopy(service: PlannedProjectService, target: string, facts: Context
 }
 
 /** @param files one service's files below one target */
-function describeFiles(files: readonly FoundFile[], all: readonly FoundFile[], facts: Context): Problem[] {
+function describeFiles(
+  files: readonly FoundFile[],
+  all: readonly FoundFile[],
+  facts: Context,
+): PreflightProblem[] {
   const [first] = files
   if (first === undefined) return []
   const { service, target, path, task } = first

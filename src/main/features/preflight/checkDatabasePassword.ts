@@ -6,7 +6,7 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
 import { listRejectedUsers, portVariables } from '../../core/containers/databaseLogin.ts'
-import { warning, type Check, type Facts, type Problem } from './check.ts'
+import { warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 
 const TIMEOUT_MS = 15_000
 const PASSWORD_VARIABLES = {
@@ -20,7 +20,7 @@ const PASSWORD_VARIABLES = {
 export const checkDatabasePassword: Check = async (_, facts) =>
   (await Promise.all(facts.projectServices.map((service) => checkService(service, facts)))).flat()
 
-async function checkService(service: SpecChange, facts: Facts): Promise<Problem[]> {
+async function checkService(service: SpecChange, facts: Facts): Promise<PreflightProblem[]> {
   const { name, before, after } = service
   const { kind, mount } = databaseStorage(before) ?? {}
   if (!kind || !mount || mount.source !== databaseStorage(after)?.mount?.source) return []

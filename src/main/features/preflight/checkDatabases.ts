@@ -19,7 +19,7 @@ import {
   replicaCount,
   summarizeSpec,
 } from '../services/index.ts'
-import { asDataLoss, forEachService, warning, type Facts, type Problem } from './check.ts'
+import { asDataLoss, forEachService, warning, type Facts, type PreflightProblem } from './check.ts'
 import { isDisposable } from './dataRisk.ts'
 
 /** Returns null for a client such as pg_dump, and for a server whose data is not meant to last. */
@@ -136,7 +136,7 @@ export const checkDatabaseFolder = forEachService(async (service, facts) => {
     before !== null &&
     databaseStorage(before)?.mount?.source === source &&
     (await facts.readRunningTasks(service)).length > 0
-  const problem: Problem = {
+  const problem: PreflightProblem = {
     edit: { kind: 'stopFirst' },
     ...warning(
       'plan.sharedDatabaseFolder',
@@ -152,7 +152,7 @@ export const checkDatabaseVersion = forEachService(async (service, facts) => {
   if (!isSpecChange(service)) return null
   const [before, after] = [service.before, service.after].map((spec) => rawSpec.safeParse(spec).data)
   if (before === undefined || after === undefined) return null
-  const refuse = (error: AppError): Problem => {
+  const refuse = (error: AppError): PreflightProblem => {
     const { message: text, hint: detail } = error
     const risk = { service: service.name, volumes: [], text, detail }
     return {

@@ -10,7 +10,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { replicaCount } from '../services/index.ts'
-import { warning, type Check, type Facts, type Problem } from './check.ts'
+import { warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 
 type Labels = Service['labels']
 
@@ -35,7 +35,7 @@ function listServicesAfter(services: readonly ProposedService[], { state, remove
 }
 
 export const checkDomainOwners: Check = (services, facts) =>
-  services.flatMap(({ name, before, after: { Labels } }): Problem | [] => {
+  services.flatMap(({ name, before, after: { Labels } }): PreflightProblem | [] => {
     const labels = Labels ?? {}
     const current = listAddresses(before?.Labels ?? {})
     const added = listAddresses(labels).filter((each) => !current.includes(each))
@@ -62,7 +62,7 @@ export const checkDomainOwners: Check = (services, facts) =>
 
 /** Docker answers a name from the first of a task's networks that has it, so Traefik's network can hide a service. */
 export const checkProxyNetwork: Check = (services, facts) =>
-  services.flatMap(({ name, before, after: { Labels } }): Problem | [] => {
+  services.flatMap(({ name, before, after: { Labels } }): PreflightProblem | [] => {
     const network = getProxyNetwork(Labels ?? {})
     if (network === null || !hasGeneratedRoute(Labels ?? {})) return []
     const all = listServicesAfter(services, facts)
@@ -98,7 +98,7 @@ export const checkProxyNetwork: Check = (services, facts) =>
 
 /** A route must not open another stack's private network. A database or broker shows that the network is private. */
 export const checkPrivateNetwork: Check = (services, facts) =>
-  services.flatMap(({ name, before, after }): Problem | [] => {
+  services.flatMap(({ name, before, after }): PreflightProblem | [] => {
     const labels = after.Labels ?? {}
     if (!hasGeneratedRoute(labels) || readCanaryRecord(labels) !== null) return []
     const proxyNetwork = getProxyNetwork(labels)

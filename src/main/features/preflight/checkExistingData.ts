@@ -4,7 +4,7 @@ import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
 import { findEligibleNodes, mountsOf, replicaCount } from '../services/index.ts'
-import { asDataLoss, warning, type Check, type Problem } from './check.ts'
+import { asDataLoss, warning, type Check, type PreflightProblem } from './check.ts'
 
 export const checkExistingData: Check = async (
   services,
@@ -24,7 +24,7 @@ export const checkExistingData: Check = async (
     added.map(({ mount }) => mount.source),
     undefined,
   )
-  return added.flatMap(({ name, after, mount, isWritten }): Problem | [] => {
+  return added.flatMap(({ name, after, mount, isWritten }): PreflightProblem | [] => {
     const volume = mount.source
     const holders = [...nodes.values()].filter(({ id }) =>
       found

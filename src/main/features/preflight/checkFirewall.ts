@@ -14,7 +14,7 @@ import {
   publishedPorts,
   type PublishedPort,
 } from '../services/index.ts'
-import { warning, type Check, type Facts, type Problem } from './check.ts'
+import { warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 
 const BRIDGE = 'docker_gwbridge'
 const TIMEOUT_MS = 20_000
@@ -49,7 +49,7 @@ async function checkNode(
   ports: PublishedPort[],
   facts: Facts,
   address?: string,
-): Promise<Problem[]> {
+): Promise<PreflightProblem[]> {
   if (ports[0] === undefined) return []
   const { service } = ports[0]
   const signal = withTimeout(facts.signal, TIMEOUT_MS)

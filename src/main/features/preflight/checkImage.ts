@@ -9,7 +9,7 @@ import { orNull } from '../../core/docker/notFound.ts'
 import { isSpecChange, type ProposedService, type SpecChange } from '../../core/actions/proposal.ts'
 import { classifyPullFailure, getPullFixes, isOffline } from '../../core/images/pullFailure.ts'
 import { findEligibleNodes, maxTasksPerNode, nodeNames, replicaCount } from '../services/index.ts'
-import { forEachService, warning, type Facts, type Problem } from './check.ts'
+import { forEachService, warning, type Facts, type PreflightProblem } from './check.ts'
 
 const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20
@@ -41,7 +41,7 @@ export const checkStaleDigest = forEachService(async ({ name, before, after, isR
  * Docker stops the old task even if the new task cannot pull its image. An unchanged tag is affected too: a failed
  * lookup drops the digest, and a node that pulled by digest does not have the tag.
  */
-async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<Problem | null> {
+async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<PreflightProblem | null> {
   const { id, name, before, after, isRollback } = service
   const reusesImage = isRollback === true || service.reusesImage === true
   const mayFail = service.lookup ? service.lookup.failure !== undefined : reusesImage && !service.mayMove
@@ -122,7 +122,7 @@ async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<
   }
 }
 
-async function checkLookup(service: ProposedService, facts: Facts): Promise<Problem | null> {
+async function checkLookup(service: ProposedService, facts: Facts): Promise<PreflightProblem | null> {
   const { name, before, after, lookup = null } = service
   const image = imageOf(after)
   const isNewImage = before === null || imageOf(before) !== image

@@ -9,7 +9,7 @@ import {
   readServices,
   replicaCount,
 } from '../services/index.ts'
-import { asDataLoss, warning, type Check, type Facts, type Problem } from './check.ts'
+import { asDataLoss, warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 import { SECOND_SERVER_EFFECTS } from './checkDatabases.ts'
 import { findDatabaseMounts, findDatabaseServer, locateFile } from './databaseServer.ts'
 import { findOtherServers, type OtherServer, type PlacedServer } from './findOtherServers.ts'
@@ -94,7 +94,7 @@ async function readRunningServers(starting: readonly PlacedServer[], facts: Fact
   })
 }
 
-function toProblem(own: StartingServer, other: OtherServer, { nodes }: Facts): Problem {
+function toProblem(own: StartingServer, other: OtherServer, { nodes }: Facts): PreflightProblem {
   const { container } = other
   const { kind, mount } = own.server
   const isStopped = container?.isRunning === false

@@ -14,7 +14,7 @@ import {
   warning,
   type Check,
   type Facts,
-  type Problem,
+  type PreflightProblem,
 } from './check.ts'
 import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
@@ -54,7 +54,7 @@ export const checkShareLocation: Check = async (services, facts) => {
     candidates.map(({ volume }) => volume),
     [...new Set(candidates.flatMap(({ nodes }) => nodes.map(({ id }) => id)))],
   )
-  const problems = new Map<string, Problem>()
+  const problems = new Map<string, PreflightProblem>()
   for (const { service, volume, options, location, live, nodes } of candidates) {
     // A node that does not respond, as with a dead share, is assumed to have the live service's location.
     const others = nodes

@@ -7,7 +7,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { listPublishedPorts, publishedPorts, type PublishedPort } from '../services/index.ts'
-import { warning, type Facts, type Problem } from './check.ts'
+import { warning, type Facts, type PreflightProblem } from './check.ts'
 import { findHostPrograms, type HostProgramContext } from './findHostPrograms.ts'
 import { DEFAULT_SSH_PORT, readSshPorts, type SshPorts } from './readSshPorts.ts'
 
@@ -25,7 +25,7 @@ const listMeshPorts = (ports: readonly PublishedPort[]): number[] =>
 export async function checkSshPorts(
   services: readonly Pick<ProposedService, 'name' | 'before' | 'after'>[],
   context: Context,
-): Promise<Problem[]> {
+): Promise<PreflightProblem[]> {
   const requested = services.flatMap(({ name, before, after }) => {
     const current = new Set(listMeshPorts(publishedPorts(name, before ?? {})))
     return listMeshPorts(publishedPorts(name, after)).flatMap((port) =>
@@ -46,7 +46,7 @@ export async function checkSshPorts(
   while (taken.has(suggested)) suggested += 1
   const hint = `Publish another port, such as ${suggested}, or move SSH to another port first.`
 
-  const sshProblems = added.flatMap(({ name, port }): Problem | [] => {
+  const sshProblems = added.flatMap(({ name, port }): PreflightProblem | [] => {
     const lockedOut = listNames((result) => result?.ports.includes(port) === true)
     if (lockedOut.length > 0) {
       const message = `Port ${port} is the SSH port of ${formatList(lockedOut)}. If ${name} publishes it, you can no longer log in through that port.`
@@ -83,7 +83,7 @@ export async function checkSshPorts(
 function describeTakeover(
   { name, port }: { readonly name: string; readonly port: number },
   programs: ReadonlyArray<{ readonly port: number; readonly owner: string; readonly hostname: string }>,
-): Problem[] {
+): PreflightProblem[] {
   const byOwner = Map.groupBy(
     programs.filter((each) => each.port === port),
     ({ owner }) => owner,

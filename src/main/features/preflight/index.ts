@@ -1,6 +1,12 @@
 // The checks that run before any service changes.
 export { getStorageFingerprint } from './assessDataLocation.ts'
-export type { FileCopy, PlannedProjectService, PortBinding, PreflightContext, Problem } from './check.ts'
+export type {
+  FileCopy,
+  PlannedProjectService,
+  PortBinding,
+  PreflightContext,
+  PreflightProblem,
+} from './check.ts'
 export { checkContainerFiles, CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
 export { listTaskContainers, readChanges, type TaskContainer } from './findContainerFiles.ts'
 export { checkSshPorts } from './checkSshPorts.ts'

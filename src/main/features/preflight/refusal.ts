@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { ACCEPT_DATA_LOSS, ACCEPT_OUTAGE } from '../../../shared/fix.ts'
 import type { DataRisk, Risks } from '../../../shared/model/data/dataRisk.ts'
 import { planFinding, type PlanFinding } from '../../../shared/model/swarm/stack.ts'
-import type { Problem } from './check.ts'
+import type { PreflightProblem } from './check.ts'
 import { DATA_LOCATION_CODE } from './checkData.ts'
 
 export interface Consent {
@@ -12,7 +12,7 @@ export interface Consent {
   readonly acceptOutage?: boolean
 }
 
-export function listRisks(problems: readonly Problem[]): Risks {
+export function listRisks(problems: readonly PreflightProblem[]): Risks {
   const dataRisks = problems.flatMap(({ harm }) => (harm?.kind === 'dataLoss' ? harm.risk : []))
   const outageRisks = problems.flatMap(({ harm, item, message, hint }) =>
     harm?.kind === 'outage' ? { service: item ?? '', text: message, detail: hint } : [],
@@ -20,11 +20,11 @@ export function listRisks(problems: readonly Problem[]): Risks {
   return { ...(dataRisks.length > 0 && { dataRisks }), ...(outageRisks.length > 0 && { outageRisks }) }
 }
 
-export const toPlanFindings = (problems: readonly Problem[]): PlanFinding[] =>
+export const toPlanFindings = (problems: readonly PreflightProblem[]): PlanFinding[] =>
   problems.filter(({ code }) => code !== DATA_LOCATION_CODE).map((each) => planFinding.parse(each))
 
 /** Throws if a problem is certain to do harm that the caller has not accepted. A rule cannot accept harm. */
-export function assertAccepted(problems: readonly Problem[], consent: Consent): void {
+export function assertAccepted(problems: readonly PreflightProblem[], consent: Consent): void {
   const { isRule } = consent
   const refused = problems.filter(
     ({ harm }) =>

@@ -7,16 +7,16 @@ import { lookUpImage } from '../../core/images/resolveImage.ts'
 import { readMountedTasks, type MountedTask } from '../services/index.ts'
 import { assessData, createAssessmentDeps, mayAffectData } from './assessDataLocation.ts'
 import { assessNodeChange } from './assessNodeChange.ts'
-import type { Facts, PreflightContext, Problem } from './check.ts'
+import type { Facts, PreflightContext, PreflightProblem } from './check.ts'
 import { CHECKS } from './checks.ts'
 
 export interface PreflightResult extends Pick<Facts, 'assessments' | 'nodes'> {
   /** Includes the services that a node change affects. */
   readonly services: readonly ProposedService[]
   /** The problems that the change causes. */
-  readonly problems: readonly Problem[]
+  readonly problems: readonly PreflightProblem[]
   /** The problems that the services already have. These never refuse a change. */
-  readonly existingProblems: readonly Problem[]
+  readonly existingProblems: readonly PreflightProblem[]
 }
 
 const LOOKUP_TIMEOUT_MS = 15_000
@@ -89,9 +89,9 @@ async function withLookup(service: ProposedService, context: PreflightContext): 
   }
 }
 
-const keyOf = ({ code, item, message }: Problem): string => `${code} ${item} ${message}`
+const keyOf = ({ code, item, message }: PreflightProblem): string => `${code} ${item} ${message}`
 
-async function runChecks(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
+async function runChecks(services: readonly ProposedService[], facts: Facts): Promise<PreflightProblem[]> {
   if (services.length + facts.removedIds.size === 0 && facts.nodes === facts.state.nodes) return []
   return (await Promise.all(CHECKS.map(async (check) => check(services, facts)))).flat()
 }

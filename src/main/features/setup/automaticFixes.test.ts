@@ -1,6 +1,6 @@
 import { beforeEach, expect, it, vi } from 'vitest'
 import { errorResponse } from '../../../testing/engine/fakeEngine.ts'
-import type { Finding, Remedy } from '../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Remedy } from '../../../shared/model/setup/setup.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { fakeProbes, finding, healthyFacts } from '../../../testing/setup/probesFixture.ts'
 import {
@@ -21,7 +21,7 @@ const remedy = (id: string, overrides: Partial<Remedy> = {}): Remedy => ({
   runnable: true,
   ...overrides,
 })
-const found: Finding[] = [
+const found: MachineFinding[] = [
   finding({
     about: 'docker',
     severity: 'blocking',

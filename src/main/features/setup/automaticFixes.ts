@@ -2,7 +2,7 @@
 import {
   getRepairId,
   isPortRestriction,
-  type Finding,
+  type MachineFinding,
   type MachineCheck,
   type Remedy,
   type Repair,
@@ -13,14 +13,14 @@ import {
  * Offers only the first fix that Swarmdeck can run, because the fixes for a problem are usually alternatives.
  * Connectivity problems are the exception: they need the fix of each server that blocks a port.
  */
-const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
+const offeredRemedies = ({ about, severity, remedies }: MachineFinding): readonly Remedy[] => {
   if (severity === 'fine') return []
   const runnable = remedies.filter((remedy) => remedy.runnable)
   return about === 'reachability' ? runnable : runnable.slice(0, 1)
 }
 
 /** True if the problem can be fixed automatically and all of its fixes are selected. */
-export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolean {
+export function isRepaired(finding: MachineFinding, repairs: readonly Repair[]): boolean {
   const ids = offeredRemedies(finding).map(getRepairId)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }

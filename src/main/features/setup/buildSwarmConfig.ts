@@ -2,7 +2,7 @@
 // Settings that the user did not choose get recommended values, based on the server check results.
 import type {
   MachineFacts,
-  Finding,
+  MachineFinding,
   MachineCheck,
   MachinePlan,
   Setup,
@@ -43,7 +43,7 @@ export function recommendationOf({ choices, localChecks, existing }: RoleInput):
 }
 
 /** Ignores the problems that the setup fixes by default. Clearing a fix's checkbox must not change the roles. */
-function countFindings(check: MachineCheck | undefined, severity: Finding['severity']): number {
+function countFindings(check: MachineCheck | undefined, severity: MachineFinding['severity']): number {
   if (check === undefined) return 0
   const repairs = repairsOf([check], { repairs: {} })
   return check.findings.filter((each) => each.severity === severity && !isRepaired(each, repairs)).length

@@ -1,6 +1,6 @@
 // Summarizes the results of the port tests as one connectivity finding (passed, warning or blocking) per
 // server.
-import type { Finding, ReachPort, ReachProbe, Remedy } from '../../../shared/model/setup/setup.ts'
+import type { MachineFinding, ReachPort, ReachProbe, Remedy } from '../../../shared/model/setup/setup.ts'
 
 const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
   manage: 'The server needs this port to join the swarm or to remain a manager.',
@@ -23,10 +23,10 @@ export function connectivityFindings(
   machineIds: readonly string[],
   probes: readonly ReachProbe[],
   nameOf: (id: string) => string,
-): ReadonlyMap<string, Finding> {
+): ReadonlyMap<string, MachineFinding> {
   if (probes.some(({ state }) => state === 'waiting' || state === 'probing')) return new Map()
   const draftIds = new Set(machineIds)
-  const found = new Map<string, Finding>()
+  const found = new Map<string, MachineFinding>()
   for (const id of machineIds) {
     const relevant = probes.filter(({ from, to }) => from === id || (to === id && !draftIds.has(from)))
     if (relevant.length > 0) found.set(id, findingOf(id, relevant, nameOf))
@@ -34,10 +34,14 @@ export function connectivityFindings(
   return found
 }
 
-function findingOf(id: string, probes: readonly ReachProbe[], nameOf: (id: string) => string): Finding {
+function findingOf(
+  id: string,
+  probes: readonly ReachProbe[],
+  nameOf: (id: string) => string,
+): MachineFinding {
   const blocked = probes.filter(({ state }) => state === 'blocked')
   const unknown = probes.filter(({ state }) => state === 'unknown')
-  const base: Pick<Finding, 'about' | 'remedies' | 'error'> = {
+  const base: Pick<MachineFinding, 'about' | 'remedies' | 'error'> = {
     about: 'reachability',
     remedies: [],
     error: null,

@@ -1,7 +1,7 @@
 // Checks whether a setup is ready to run. Each error names the field that the user needs to fix.
 import { AppError } from '../../../shared/errors.ts'
 import type {
-  Finding,
+  MachineFinding,
   MachineCheck,
   ReachProbe,
   Repair,
@@ -48,7 +48,11 @@ export function hostOf({ way: route }: SetupMachine): string {
  * Returns true if the problem prevents the setup from running. A problem no longer blocks the setup if the
  * user has selected its fix. The user can also choose to ignore connectivity problems.
  */
-function isBlocking(machineId: string, finding: Finding, { choices, repairs }: ReadinessInput): boolean {
+function isBlocking(
+  machineId: string,
+  finding: MachineFinding,
+  { choices, repairs }: ReadinessInput,
+): boolean {
   if (finding.severity !== 'blocking' || isRepaired(finding, repairs)) return false
   return !(finding.about === 'reachability' && choices.accepted.includes(`${machineId}/${finding.about}`))
 }

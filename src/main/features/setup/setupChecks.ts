@@ -1,5 +1,5 @@
 // Runs the pre-setup checks on a setup's servers, and collects the results for building the setup plan.
-import type { Finding, MachineCheck, Setup } from '../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, Setup } from '../../../shared/model/setup/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { checkManagerAddress, checkMember } from './check/checkAddresses.ts'
 import { MachineChecker } from './check/machineChecker.ts'
@@ -171,7 +171,7 @@ export class SetupChecks {
       this.#checkContext().managers.size > 0,
       signal,
     )
-    const checkServer = async ({ facts, ...check }: MachineCheck): Promise<Finding[]> => {
+    const checkServer = async ({ facts, ...check }: MachineCheck): Promise<MachineFinding[]> => {
       const node = swarm.nodes.find(({ id }) => id === facts?.swarm.nodeId)
       if (node === undefined || (facts?.swarm.state !== 'active' && facts?.swarm.state !== 'pending'))
         return []

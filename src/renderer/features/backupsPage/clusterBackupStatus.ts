@@ -14,7 +14,7 @@ import { formatList } from '../../ui/format.ts'
 import { findLastGoodBackup, getDataStatus, stateOrder } from '../backups/backupLabels.ts'
 import { getDefinitionStatus } from '../backups/clusterRebuild/selectClusterDefinition.ts'
 
-interface Problem {
+interface ProblemStatus {
   readonly kind: 'problem'
   readonly status: 'bad' | 'warn' | 'idle'
   readonly text: string
@@ -34,7 +34,11 @@ interface BackedUp {
   readonly destinations: readonly string[]
 }
 
-export type ClusterBackupStatus = ({ readonly kind: 'none' | 'running' | 'unknown' } | Problem | BackedUp) & {
+export type ClusterBackupStatus = (
+  | { readonly kind: 'none' | 'running' | 'unknown' }
+  | ProblemStatus
+  | BackedUp
+) & {
   /** The backup rule that runs next. */
   readonly nextRule: AutomationState | undefined
 }
@@ -113,7 +117,7 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
 function findDestinationProblem(
   all: BackupOverview['destinations'],
   used: readonly string[],
-): Problem | undefined {
+): ProblemStatus | undefined {
   const locked = all.find(({ name, lacksPassphrase }) => lacksPassphrase && used.includes(name))
   if (locked !== undefined)
     return {
@@ -143,7 +147,7 @@ function findDestinationProblem(
       }
 }
 
-function findRuleProblem(rules: readonly AutomationState[]): Problem | undefined {
+function findRuleProblem(rules: readonly AutomationState[]): ProblemStatus | undefined {
   const failed = rules.find(({ isFailing }) => isFailing === true)
   if (failed !== undefined)
     return {
@@ -168,7 +172,7 @@ function findRuleProblem(rules: readonly AutomationState[]): Problem | undefined
   )
 }
 
-function findDataProblem(data: readonly DataWithBackups[]): Problem | undefined {
+function findDataProblem(data: readonly DataWithBackups[]): ProblemStatus | undefined {
   const byLabel = Map.groupBy(
     data.filter(({ state }) => state !== 'backedUp' && state !== 'unknown'),
     (each) => getDataStatus(each).word,
@@ -182,14 +186,14 @@ function findDataProblem(data: readonly DataWithBackups[]): Problem | undefined 
   return { kind: 'problem', status: status === 'bad' ? 'bad' : 'warn', text: `${word}: ${names}`, detail: '' }
 }
 
-function findOlderDamage(data: readonly DataWithBackups[]): Problem | undefined {
+function findOlderDamage(data: readonly DataWithBackups[]): ProblemStatus | undefined {
   const names = new Set(data.flatMap(({ name, copies }) => (copies.some(isDamaged) ? name : [])))
   if (names.size === 0) return undefined
   const text = `Older backups are damaged: ${formatList([...names], 3)}`
   return { kind: 'problem', status: 'warn', text, detail: '' }
 }
 
-function findDefinitionProblem(definition: DefinitionSummary | undefined): Problem | undefined {
+function findDefinitionProblem(definition: DefinitionSummary | undefined): ProblemStatus | undefined {
   if (definition === undefined) return undefined
   const { status, word } = getDefinitionStatus(definition)
   return status === 'bad' || status === 'warn'

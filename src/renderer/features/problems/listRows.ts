@@ -7,7 +7,7 @@ import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailur
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { Status } from '../../ui/status/status.ts'
-import { listSteps, type Finding, type Step } from './problemSteps.ts'
+import { listSteps, type ProblemDetails, type Step } from './problemSteps.ts'
 import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
@@ -122,7 +122,7 @@ const toGroup = (rows: readonly ListRow[], singular: string, plural = singular) 
   rows,
 })
 
-function toLine(problem: Finding, status: Status, connectionId: string): ListLine {
+function toLine(problem: ProblemDetails, status: Status, connectionId: string): ListLine {
   const { kind, text, because, remedy, evidence, link, host, downSince } = problem
   return {
     id: `${kind} ${link?.id ?? text}`,

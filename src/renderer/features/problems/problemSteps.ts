@@ -10,10 +10,10 @@ export type Step =
   | { readonly rejoin: NonNullable<Problem['rejoin']> }
   | { readonly pins: ActionOf<'service.pin'>['pins'] }
 
-export type Finding = Omit<Problem, 'key' | 'mutedUntil'>
+export type ProblemDetails = Omit<Problem, 'key' | 'mutedUntil'>
 
 /** Lists the steps, best first. */
-export function listSteps(problem: Finding, connectionId: string): Step[] {
+export function listSteps(problem: ProblemDetails, connectionId: string): Step[] {
   const { kind, action, alternative, rejoin, link, downSince } = problem
   if (downSince !== undefined && link !== null) return [action ?? [], { recover: link }].flat()
   // A node's page has no fixes, and the node's name already links to it.

@@ -75,7 +75,7 @@ export const finding = z.object({
   remedies: z.array(remedy),
   error: appErrorData.nullable(),
 })
-export type Finding = z.infer<typeof finding>
+export type MachineFinding = z.infer<typeof finding>
 
 /** Facts collected from a server. A value is null if it could not be read. */
 export const machineFacts = z.object({

@@ -6,9 +6,9 @@ import { hostOf } from '../../docker/membership/savedSwarmAddresses.ts'
 import { describeAddressFix } from '../../hosts/lostAddress.ts'
 import type { ClonedNode, ClusterState } from '../clusterState.ts'
 import { findOldRaftAddress } from '../staleRaftAddress.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 
-export const addressFindings = (state: ClusterState): Finding[] => [
+export const addressFindings = (state: ClusterState): HealthFinding[] => [
   ...checkAdvertisedAddress(state),
   ...checkRaftAddress(state),
   ...checkMovedNodes(state),
@@ -16,7 +16,7 @@ export const addressFindings = (state: ClusterState): Finding[] => [
 ]
 
 /** The address is checked only while no other node is ready. */
-function checkAdvertisedAddress({ goneAddress, info, nodes }: ClusterState): Finding[] {
+function checkAdvertisedAddress({ goneAddress, info, nodes }: ClusterState): HealthFinding[] {
   if (!goneAddress) return []
   const { name, old } = goneAddress
   const fix = describeAddressFix(goneAddress)
@@ -34,7 +34,7 @@ function checkAdvertisedAddress({ goneAddress, info, nodes }: ClusterState): Fin
   ]
 }
 
-function checkRaftAddress(state: ClusterState): Finding[] {
+function checkRaftAddress(state: ClusterState): HealthFinding[] {
   const old =
     state.goneAddress || state.info === null ? null : findOldRaftAddress(state.nodes.values(), state.info)
   if (old === null) return []
@@ -54,7 +54,7 @@ function checkRaftAddress(state: ClusterState): Finding[] {
   ]
 }
 
-function checkMovedNodes({ movedNodes = [], clonedNodes = [], nodes }: ClusterState): Finding[] {
+function checkMovedNodes({ movedNodes = [], clonedNodes = [], nodes }: ClusterState): HealthFinding[] {
   return movedNodes.flatMap(({ nodeId: id, advertised, move }) => {
     const node = nodes.get(id)
     if (node?.state !== 'ready' || getNodeAddress(node) !== move?.to) return []
@@ -85,7 +85,7 @@ function checkMovedNodes({ movedNodes = [], clonedNodes = [], nodes }: ClusterSt
 
 const nameOf = ({ nodeId, servers }: ClonedNode): string => servers[0]?.name ?? nodeId
 
-function describeClone(cloned: ClonedNode): Finding {
+function describeClone(cloned: ClonedNode): HealthFinding {
   const name = nameOf(cloned)
   const servers = cloned.servers.map((each) => `${each.name} (${each.address})`).join(' and ')
   return finding({

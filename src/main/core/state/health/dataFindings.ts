@@ -3,16 +3,16 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 
 type Nodes = ClusterState['nodes']
 
-const offerPin = (verb: string, service: string, { id, hostname }: SwarmNode): Finding['action'] => ({
+const offerPin = (verb: string, service: string, { id, hostname }: SwarmNode): HealthFinding['action'] => ({
   label: `${verb} ${hostname}`,
   action: { kind: 'service.pin', pins: [{ service, node: id }] },
 })
 
-export function checkDataLocation(service: Service, nodes: Nodes): Finding[] {
+export function checkDataLocation(service: Service, nodes: Nodes): HealthFinding[] {
   const { id, name, data, mode, withoutData } = service
   const [first] = withoutData
   if (first === undefined) return []

@@ -4,13 +4,13 @@ import { isStackStopped } from '../../../../shared/model/swarm/stoppedService.ts
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { joinNames } from '../../../../shared/text/strings.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 
 /** @param findings the services' findings. A failed migration keeps its finding, so that it raises one alert. */
 export function withDeployFindings(
-  findings: Finding[],
+  findings: HealthFinding[],
   { unfinishedDeploys = [], services, networks }: ClusterState,
-): Finding[] {
+): HealthFinding[] {
   if (unfinishedDeploys.length === 0) return findings
   const byStack = Map.groupBy(services.values(), ({ stack }) => stack)
   const result = [...findings]

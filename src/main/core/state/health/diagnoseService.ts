@@ -8,12 +8,12 @@ import { loadsOf } from '../../../../shared/swarm/placement.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import type { ClusterState } from '../clusterState.ts'
-import type { Finding } from './finding.ts'
+import type { HealthFinding } from './finding.ts'
 import { describePressure } from './resourcePressure.ts'
 import { listStaleVolumes, offerRemount } from './shareFindings.ts'
 import { isNodeFault, lacksBuiltImage } from './taskFailure.ts'
 
-type Diagnosis = Partial<Pick<Finding, 'because' | 'remedy' | 'action'>>
+type Diagnosis = Partial<Pick<HealthFinding, 'because' | 'remedy' | 'action'>>
 
 /** Health is computed for every snapshot. In a larger swarm, only a service's page explains its placement. */
 const MAX_PLACEMENT_TASKS = 10_000
@@ -44,7 +44,7 @@ export function diagnoseService(service: Service, state: ClusterState, mayScan: 
   return { action: suggestRollbackOrRestart(service, state), ...diagnoseKill(service, state) }
 }
 
-const offerRestart = (name: string): Finding['action'] => ({
+const offerRestart = (name: string): HealthFinding['action'] => ({
   label: `Restart ${name}`,
   action: { kind: 'service.restart', service: name },
 })
@@ -122,7 +122,7 @@ function diagnoseKill({ id, reason }: Service, state: ClusterState): Diagnosis |
 function suggestRollbackOrRestart(
   { name, canRollBack, isPreviousBroken, update, reason }: Service,
   { asOf }: ClusterState,
-): Finding['action'] {
+): HealthFinding['action'] {
   const isOld = Date.parse(asOf ?? '') - Date.parse(update.completedAt ?? '') > DAY_MS
   const hasOtherCause = isOld || reason?.needsRestart === true || reason?.unavailableNodes !== undefined
   const isUnfinished = update.state === 'paused' || update.state === 'updating'

@@ -5,9 +5,9 @@ import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Network } from '../../../../shared/model/swarm/network.ts'
 import { describeEncryptionConflict, hasEngineBug, type EngineBug } from '../../docker/engineBugs.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 
-const updateNodesAction: Finding['action'] = { label: 'Update nodes…', action: { kind: 'node.update' } }
+const updateNodesAction: HealthFinding['action'] = { label: 'Update nodes…', action: { kind: 'node.update' } }
 
 export const usesNetwork = ({ networks, ports }: Service, { id, ingress }: Network): boolean =>
   ingress ? ports.some(({ mode }) => mode === 'ingress') : networks.includes(id)
@@ -15,7 +15,7 @@ export const usesNetwork = ({ networks, ports }: Service, { id, ingress }: Netwo
 type Check = (
   affected: readonly SwarmNode[],
   state: ClusterState,
-) => Pick<Finding, 'severity' | 'text' | 'because' | 'remedy'> | null
+) => Pick<HealthFinding, 'severity' | 'text' | 'because' | 'remedy'> | null
 
 const formatNodes = (nodes: readonly SwarmNode[]): string =>
   nodes.length > 3 ? `${nodes.length} nodes` : nodes.map(({ hostname }) => hostname).join(', ')
@@ -71,7 +71,7 @@ const CHECKS: readonly (readonly [EngineBug, Check])[] = [
   ['ignoredLocalImage', checkLocalImages],
 ]
 
-export function engineBugFindings(state: ClusterState): Finding[] {
+export function engineBugFindings(state: ClusterState): HealthFinding[] {
   const byVersion = [...Map.groupBy(listReadyNodes(state), ({ engineVersion }) => engineVersion)]
   return CHECKS.flatMap(([bug, check]) => {
     const affected = byVersion.flatMap(([version, nodes]) => (hasEngineBug(bug, version) ? nodes : []))

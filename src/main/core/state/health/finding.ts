@@ -4,12 +4,12 @@ import type { HealthReason } from '../../../../shared/state/cluster.ts'
  * The severity `ongoing` means that a condition is intentional or still in its grace period. Such findings
  * do not affect the overall health.
  */
-export interface Finding extends Omit<HealthReason, 'severity'> {
+export interface HealthFinding extends Omit<HealthReason, 'severity'> {
   readonly severity: HealthReason['severity'] | 'ongoing'
 }
 
-type FindingInput = Pick<Finding, 'severity' | 'kind' | 'text'> & Partial<Finding>
-export const finding = (input: FindingInput): Finding => ({
+type FindingInput = Pick<HealthFinding, 'severity' | 'kind' | 'text'> & Partial<HealthFinding>
+export const finding = (input: FindingInput): HealthFinding => ({
   because: null,
   evidence: null,
   remedy: null,
@@ -23,7 +23,7 @@ export const finding = (input: FindingInput): Finding => ({
  * manager first as unreachable and then as down. During recovery, the order is reversed. A node that left
  * the swarm also appears as down at first.
  */
-export const toAlertTopic = (kind: Finding['kind']): Finding['kind'] =>
+export const toAlertTopic = (kind: HealthFinding['kind']): HealthFinding['kind'] =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
 
 export const getFindingKey = ({

@@ -5,7 +5,7 @@ import type { LogSetting } from '../../../../shared/services/serviceChange.ts'
 import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { HOUR_MS, MIB } from '../../../../shared/util/unitSizes.ts'
-import type { Finding } from './finding.ts'
+import type { HealthFinding } from './finding.ts'
 
 export interface DiskContents {
   readonly parts: NodeDisk['parts']
@@ -58,7 +58,7 @@ function describeDiskUsage(categories: NodeDisk['parts']): string {
 export function describeFullDisk(
   name: string,
   pressure: DiskDetails & { readonly id: string; readonly amount: number; readonly left: number },
-): Pick<Finding, 'text' | 'because' | 'remedy' | 'action'> {
+): Pick<HealthFinding, 'text' | 'because' | 'remedy' | 'action'> {
   const { id, amount, left, disk, path } = pressure
   const label = path === undefined ? 'Docker’s data disk' : `the disk that holds ${path}`
   if (pressure.lacksInodes)
@@ -84,7 +84,7 @@ function suggestFix(
   id: string,
   name: string,
   details: DiskDetails,
-): Partial<Pick<Finding, 'remedy' | 'action'>> {
+): Partial<Pick<HealthFinding, 'remedy' | 'action'>> {
   if (details.disk === undefined) return {}
   const { parts, prunableBytes = 0, unlimitedLog } = details.disk
   const prune = { kind: 'image.prune' as const, nodes: [id], ...defaultPruneOptions, typedName: '' }

@@ -6,7 +6,7 @@ import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflict
 import { addressFindings } from './addressFindings.ts'
 import { withDeployFindings } from './deployFindings.ts'
 import { engineBugFindings } from './engineBugFindings.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 import { nodeFindings } from './nodeFindings.ts'
 import { isChangingRole } from './roleChanges.ts'
 import { serviceFindings } from './serviceFindings.ts'
@@ -62,7 +62,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...(state.containerFiles ?? []).filter(({ link }) => state.services.has(link?.id ?? '')),
     ...siteFindings(state).map(finding),
   ]
-  const bySeverity = (wanted: Finding['severity']): HealthReason[] =>
+  const bySeverity = (wanted: HealthFinding['severity']): HealthReason[] =>
     findings.flatMap(({ severity, ...rest }) =>
       severity === wanted ? [{ ...rest, severity: severity === 'ongoing' ? 'degraded' : severity }] : [],
     )
@@ -90,7 +90,7 @@ export const describeLostQuorum = (name: string): string => `${name} has lost it
 function checkQuorum(
   { managers, reachable, needed }: ClusterHealth['quorum'],
   state: ClusterState,
-): Finding[] {
+): HealthFinding[] {
   const missing = listManagers(state)
     .flatMap(({ hostname, manager }) => (manager?.reachability === 'reachable' ? [] : hostname))
     .join(' or ')
@@ -119,7 +119,7 @@ function checkQuorum(
   ]
 }
 
-function checkPressures(state: ClusterState): Finding[] {
+function checkPressures(state: ClusterState): HealthFinding[] {
   return (state.pressures ?? []).flatMap((pressure) => {
     const description = describePressure(pressure, state)
     return description === null ? [] : [finding({ ...description, severity: 'degraded' })]
@@ -127,7 +127,7 @@ function checkPressures(state: ClusterState): Finding[] {
 }
 
 /** Reports services that have local data but no recent backup. This does not affect the overall health. */
-function checkBackups({ backups, outdatedBackups = [], services }: ClusterState): Finding[] {
+function checkBackups({ backups, outdatedBackups = [], services }: ClusterState): HealthFinding[] {
   const missing = [...(backups ?? [])].flatMap(([id, at]) => (at === null ? id : []))
   const names = [...missing, ...outdatedBackups].flatMap((id) => services.get(id)?.name ?? [])
   if (names.length === 0) return []
@@ -149,7 +149,7 @@ function checkBackups({ backups, outdatedBackups = [], services }: ClusterState)
   ]
 }
 
-function checkHostAccess({ hostAccessFailures = [], nodes }: ClusterState): Finding[] {
+function checkHostAccess({ hostAccessFailures = [], nodes }: ClusterState): HealthFinding[] {
   return hostAccessFailures.flatMap(({ nodeId, host, reason }) => {
     const node = nodes.get(nodeId)
     if (node?.state !== 'ready') return []
@@ -167,7 +167,7 @@ function checkHostAccess({ hostAccessFailures = [], nodes }: ClusterState): Find
 export const CERTIFICATE_WARNING_DAYS = 14
 
 /** Warns before a TLS connection's certificate expires, because it is not renewed automatically. */
-function checkCertificate({ link, asOf }: ClusterState): Finding[] {
+function checkCertificate({ link, asOf }: ClusterState): HealthFinding[] {
   if (link.state !== 'connected' || link.certificateUntil === undefined || asOf === null) return []
   const days = Math.floor((Date.parse(link.certificateUntil) - Date.parse(asOf)) / DAY_MS)
   if (days >= CERTIFICATE_WARNING_DAYS) return []
@@ -185,7 +185,7 @@ function checkCertificate({ link, asOf }: ClusterState): Finding[] {
 /** A wrong local clock affects only the displayed times, because health checks use the manager's clock. */
 export const MAX_CLOCK_SKEW_SECONDS = 60
 
-function checkLocalClock({ info }: ClusterState): Finding[] {
+function checkLocalClock({ info }: ClusterState): HealthFinding[] {
   const ahead = info?.clockAhead ?? 0
   if (Math.abs(ahead) < MAX_CLOCK_SKEW_SECONDS) return []
   return [
@@ -200,7 +200,7 @@ function checkLocalClock({ info }: ClusterState): Finding[] {
 }
 
 /** Reports nodes that lack routing mesh support, but only if a service publishes a port through the mesh. */
-function checkRoutingMesh(state: ClusterState): Finding[] {
+function checkRoutingMesh(state: ClusterState): HealthFinding[] {
   const nodes = findNodesWithoutMesh(state)
   if (nodes.length === 0) return []
   const meshServices = listMeshServices(state.services)

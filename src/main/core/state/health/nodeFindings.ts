@@ -3,14 +3,14 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { imageLabelPrefix } from '../../../../shared/swarm/imageConstraint.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { areManagersUnknown } from '../staleRaftAddress.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 import type { LostNodeResult } from './resourcePressure.ts'
 import { isChangingRole } from './roleChanges.ts'
 import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 import { isWaitingForNode } from '../../../../shared/swarm/lostNode.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 
-export function nodeFindings(state: ClusterState): Finding[] {
+export function nodeFindings(state: ClusterState): HealthFinding[] {
   const probes = new Map(
     (state.pressures ?? []).flatMap((each) => (each.kind === 'lost' ? [[each.id, each]] : [])),
   )
@@ -29,7 +29,7 @@ export function nodeFindings(state: ClusterState): Finding[] {
 }
 
 /** Reports nodes that run different Docker versions. Differences in the patch version are ignored. */
-function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
+function checkVersions(nodes: readonly SwarmNode[]): HealthFinding[] {
   const byVersion = Map.groupBy(
     nodes.filter(({ engineVersion }) => engineVersion !== ''),
     ({ engineVersion }) => engineVersion.split('.').slice(0, 2).join('.'),
@@ -57,7 +57,7 @@ const describeOldManager = ({ manager }: SwarmNode): string =>
     ? ''
     : ' Until you remove the old entry from the node list, the swarm counts it as a manager that is down.'
 
-function describeOldEntry(old: SwarmNode, successor: SwarmNode, { services }: ClusterState): Finding {
+function describeOldEntry(old: SwarmNode, successor: SwarmNode, { services }: ClusterState): HealthFinding {
   const { id, hostname: name } = old
   const hasData = successor.formerEntries?.find((each) => each.id === id)?.hasData
   const common = { severity: 'ongoing', kind: 'nodeLeft', link: { kind: 'node', id, name } } as const
@@ -89,7 +89,7 @@ function describeOldEntry(old: SwarmNode, successor: SwarmNode, { services }: Cl
 /** After that, a label is offered only for a service that waits for it. */
 const LABEL_OFFER_MS = 7 * DAY_MS
 
-function checkFormerLabels(node: SwarmNode, { dataFacts, asOf }: ClusterState): Finding[] {
+function checkFormerLabels(node: SwarmNode, { dataFacts, asOf }: ClusterState): HealthFinding[] {
   const { id, hostname: name, labels, formerEntries, createdAt } = node
   if (formerEntries === undefined || Date.parse(asOf ?? '') - Date.parse(createdAt) > LABEL_OFFER_MS)
     return []
@@ -141,12 +141,12 @@ const isSpare = (node: SwarmNode, { services }: ClusterState): boolean =>
   })
 
 /** @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running" */
-function checkNode(node: SwarmNode, probe: LostNodeResult | undefined, state: ClusterState): Finding[] {
+function checkNode(node: SwarmNode, probe: LostNodeResult | undefined, state: ClusterState): HealthFinding[] {
   const { goneAddress } = state
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
   const link = { kind: 'node' as const, id: node.id, name }
   const because = node.message === '' ? null : node.message
-  const findings: Finding[] = []
+  const findings: HealthFinding[] = []
   if (node.state === 'unknown') {
     // After a leader change, every node is `unknown` until it reports to the new leader.
     const text = `${name} has not reported its status yet`

@@ -3,7 +3,7 @@ import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 import type { MeshCause, MeshResult } from '../../../../shared/model/setup/networkTest.ts'
 import { defaultVerifyImage } from '../../../../shared/model/setup/setupChoices.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 
 type MeshState = Pick<ClusterState, 'nodes' | 'pressures'>
 
@@ -80,7 +80,7 @@ export const describeMeshFailures = (results: readonly MeshResult[]) =>
   })
 
 /** Reports the failures of the latest overlay test, unless all services avoid the load balancers. */
-export function meshTestFindings({ overlayTest, nodes, services }: ClusterState): Finding[] {
+export function meshTestFindings({ overlayTest, nodes, services }: ClusterState): HealthFinding[] {
   const results = overlayTest?.mesh?.filter(({ nodeId }) => nodes.get(nodeId)?.state === 'ready') ?? []
   const failures = describeMeshFailures(results)
   if (failures.length === 0) return []

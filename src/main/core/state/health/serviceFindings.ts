@@ -8,12 +8,12 @@ import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/swa
 import { blameClone } from './addressFindings.ts'
 import { checkDataLocation } from './dataFindings.ts'
 import { diagnoseService } from './diagnoseService.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 
 /** Limits the cost of a snapshot in which many services wait at once. */
 const MAX_SCANS = 20
 
-export function serviceFindings(state: ClusterState): Finding[] {
+export function serviceFindings(state: ClusterState): HealthFinding[] {
   let scans = 0
   return listFindings(state.services, state.nodes).map((each) => {
     const service = state.services.get(each.link?.id ?? '')
@@ -42,7 +42,7 @@ const listFindings = memoize((services: ClusterState['services'], nodes: Cluster
  * on a parent of the image's data directory. Docker then mounts an anonymous volume on the data directory
  * itself, and the data goes there. Another vendor's image may not declare that volume.
  */
-function checkDatabaseMount({ id, name, image, labels, database }: Service): Finding[] {
+function checkDatabaseMount({ id, name, image, labels, database }: Service): HealthFinding[] {
   if (!database?.hiddenMount || !hasKnownLayout(baseImageOf(image, labels))) return []
   return [
     finding({
@@ -68,13 +68,13 @@ const serviceFields = ({ id, name, reason }: Service) => ({
   link: { kind: 'service' as const, id, name },
 })
 
-function checkService(service: Service): Finding[] {
+function checkService(service: Service): HealthFinding[] {
   const { name, running, desired, health, update } = service
   const common = serviceFields(service)
   const replicas = `${desired} ${desired === 1 ? 'replica' : 'replicas'}`
   const report = (
-    severity: Finding['severity'],
-    kind: Finding['kind'],
+    severity: HealthFinding['severity'],
+    kind: HealthFinding['kind'],
     text: string,
     because = common.because,
   ) => [finding({ ...common, severity, kind, text, because })]
@@ -109,7 +109,7 @@ function checkService(service: Service): Finding[] {
   }
 }
 
-function checkJob(service: Service): Finding[] {
+function checkJob(service: Service): HealthFinding[] {
   const { name, health } = service
   const hasFailed = service.reason?.final === true
   if (!hasFailed && health !== 'degraded' && health !== 'starting') return []

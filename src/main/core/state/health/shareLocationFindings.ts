@@ -4,14 +4,14 @@ import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
 import { readUnfinishedMoves } from '../../../../shared/storage/shareLocation.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { finding, type Finding } from './finding.ts'
+import { finding, type HealthFinding } from './finding.ts'
 import { listNames, offerRelocation } from './shareFindings.ts'
 import { shareMove } from '../../../../shared/model/data/networkShare.ts'
 
 /** The cluster state does not show whether an operation is still running. */
 const UNFINISHED_AFTER_MS = 120_000
 
-export const shareLocationFindings = (state: ClusterState): Finding[] => [
+export const shareLocationFindings = (state: ClusterState): HealthFinding[] => [
   ...checkUnfinished(state),
   ...checkSplits(state),
 ]
@@ -24,7 +24,7 @@ const listWaiting = memoize((services: ClusterState['services']) =>
     ),
 )
 
-function checkUnfinished({ services, asOf }: ClusterState): Finding[] {
+function checkUnfinished({ services, asOf }: ClusterState): HealthFinding[] {
   const waiting = listWaiting(services)
   if (waiting.length === 0) return []
   const moves = [...new Map(waiting.map(({ move }) => [move.name, move])).values()]
@@ -46,7 +46,7 @@ function checkUnfinished({ services, asOf }: ClusterState): Finding[] {
   ]
 }
 
-function checkSplits({ splitShares = [], services, nodes }: ClusterState): Finding[] {
+function checkSplits({ splitShares = [], services, nodes }: ClusterState): HealthFinding[] {
   const waiting = listWaiting(services).map(({ move }) => move.name)
   // A stack-scoped state has only some of the services.
   const visible = splitShares.filter(

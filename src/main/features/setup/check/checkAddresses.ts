@@ -1,6 +1,6 @@
 // Finds changed addresses and cloned servers before servers are added to an existing swarm.
 import { explainLoopbackAddress } from '../../../../shared/network/loopbackAddress.ts'
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { hostOf, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
@@ -33,7 +33,7 @@ export async function checkManagerAddress(
   getHost: (nodeId: string) => Promise<Host>,
   addsManager: boolean,
   signal: AbortSignal,
-): Promise<Finding | null> {
+): Promise<MachineFinding | null> {
   const [manager, ...otherManagers] = nodes.filter((node) => node.manager !== null)
   if (manager?.id !== connected.nodeId || otherManagers.length > 0) return null
   const name = manager.hostname
@@ -88,14 +88,14 @@ export async function checkMember(
   node: SwarmNode,
   swarm: SwarmAddresses & Pick<ClusterState, 'clonedNodes' | 'movedNodes'>,
   signal: AbortSignal,
-): Promise<Finding[]> {
+): Promise<MachineFinding[]> {
   const { machineId, facts } = check
   const { nodeAddress: advertised, managers } = await readMembership(await host.engine(signal), signal)
   const addresses = listAddresses(facts)
   const isUp = node.state !== 'down'
-  const offerLeave = (text: string, reason: string, label: string, note: string): Finding =>
+  const offerLeave = (text: string, reason: string, label: string, note: string): MachineFinding =>
     blocking('swarm', text, reason, [{ ...leaveRemedy({ machineId, root: facts.root }, facts), label, note }])
-  const offerRejoin = (text: string): Finding =>
+  const offerRejoin = (text: string): MachineFinding =>
     // A reachable manager counts toward the quorum.
     node.manager?.reachability === 'reachable'
       ? blocking(

@@ -1,5 +1,5 @@
 // Reads the existing swarm and its nodes, so that new servers can be tested against them.
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -36,7 +36,7 @@ export interface ExistingSwarm extends Pick<ComparisonContext, 'encryptingVersio
   readonly addresses: readonly string[]
   readonly members: readonly Member[]
   /** Changed addresses and clones, by server ID. They override the other findings on the same topic. */
-  readonly findings?: ReadonlyMap<string, readonly Finding[]>
+  readonly findings?: ReadonlyMap<string, readonly MachineFinding[]>
 }
 
 export interface SwarmAddresses extends Pick<ExistingSwarm, 'swarmId' | 'members'> {

@@ -1,6 +1,6 @@
 // Checks all servers in parallel, then runs the checks that compare servers. The results are not saved.
 import { AppError } from '../../../../shared/errors.ts'
-import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { connectivityFindings } from '../connectivityFindings.ts'
@@ -171,7 +171,7 @@ export class MachineChecker {
 const now = (): string => new Date().toISOString()
 const stoppedError = (): AppError => new AppError('cancelled', 'The check was stopped.')
 
-function toFailureFinding(error: unknown): Finding {
+function toFailureFinding(error: unknown): MachineFinding {
   const appError = toAppError(error, 'The check')
   const text = appError.message.replace(/\.$/, '')
   return {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { swarmOptions } from '../../../../shared/model/setup/setup.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
@@ -83,7 +83,7 @@ it('warns but does not block if no existing node is reachable', async () => {
 it('does not test a server against its own node entry, or at all if the manager has lost its address', async () => {
   const healthy = healthyFacts('m1', '10.0.0.1')
   const facts = { ...healthy, swarm: { ...healthy.swarm, nodeId: 'own' } }
-  const listProbed = async (findings: Finding[]) => {
+  const listProbed = async (findings: MachineFinding[]) => {
     const probes = fakeProbes(async () => ({ facts: null, findings: [] }))
     const members = ['node:own', 'node:other'].map((id) => ({ id, name: id }))
     await new MultiServerChecker({

@@ -1,7 +1,7 @@
 // Runs the checks that involve several servers: cloned servers, clock skew, swarm membership and
 // connectivity.
 import { AppError } from '../../../../shared/errors.ts'
-import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
 import type { Log } from '../../../core/deps.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -37,7 +37,7 @@ const DEBOUNCE_MS = 400
 
 export class MultiServerChecker {
   readonly #deps: CrossCheckerDeps
-  #findings: ReadonlyMap<string, readonly Finding[]> = new Map()
+  #findings: ReadonlyMap<string, readonly MachineFinding[]> = new Map()
   #probes: ReadonlyMap<string, ReachProbe> = new Map()
   #names: ReadonlyMap<string, string> = new Map()
   #existingSwarm: ExistingSwarm | null = null
@@ -78,7 +78,7 @@ export class MultiServerChecker {
    * Returns the findings from comparing this server with the others. They override single-server findings on
    * the same topic.
    */
-  findings(machineId: string): readonly Finding[] {
+  findings(machineId: string): readonly MachineFinding[] {
     return this.#findings.get(machineId) ?? []
   }
 
@@ -211,7 +211,7 @@ export class MultiServerChecker {
     })
   }
 
-  #addToAll(finding: Finding): void {
+  #addToAll(finding: MachineFinding): void {
     this.#findings = new Map(
       this.#deps.context().machineIds.map((id) => [id, [...this.findings(id), finding]]),
     )
@@ -226,7 +226,7 @@ const withDistinctNames = (servers: readonly ProbeServer[]): ProbeServer[] =>
       : server,
   )
 
-const untestedFinding: Finding = {
+const untestedFinding: MachineFinding = {
   about: 'reachability',
   severity: 'warning',
   text: 'Connectivity with the existing nodes was not tested',

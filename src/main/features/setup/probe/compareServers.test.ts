@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { compareMachines } from './compareServers.ts'
 import {
   respondingEngine,
@@ -25,9 +25,9 @@ function check(
 const findingFor = (
   checks: readonly MachineCheck[],
   id: string,
-  about: Finding['about'],
+  about: MachineFinding['about'],
   context: ComparisonContext = { targetSwarmId: null },
-): Finding | undefined =>
+): MachineFinding | undefined =>
   compareMachines(checks, context)
     .get(id)
     ?.find((each) => each.about === about)

@@ -1,5 +1,5 @@
 // Finds problems by comparing servers with each other. The comparison is idempotent.
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { describeEncryptionConflict } from '../../../core/docker/engineBugs.ts'
 import { clockFinding, findReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
@@ -16,14 +16,14 @@ import { compareVersions } from '../../../../shared/util/compareVersions.ts'
 export interface Peer extends RemedyTarget {
   readonly name: string
   readonly facts: MachineFacts
-  getFinding(about: FindingTopic): Finding | undefined
+  getFinding(about: FindingTopic): MachineFinding | undefined
 }
 
 /** Returns the findings by server ID. They override single-server findings on the same topic. */
 export function compareMachines(
   checks: readonly MachineCheck[],
   context: ComparisonContext,
-): ReadonlyMap<string, readonly Finding[]> {
+): ReadonlyMap<string, readonly MachineFinding[]> {
   const peers = checks.flatMap(peerOf)
   const reference = findReferenceClock(peers.map(({ facts }) => facts))
   const advertised = (peer: Peer): string | undefined =>
@@ -64,10 +64,10 @@ function peerOf(check: MachineCheck): Peer[] {
 }
 
 /** Drops `finding` if it would override, and so hide, a blocking problem from the single-server check. */
-const unlessBlocked = (peer: Peer, finding: Finding | null): Finding[] =>
+const unlessBlocked = (peer: Peer, finding: MachineFinding | null): MachineFinding[] =>
   finding === null || peer.getFinding(finding.about)?.severity === 'blocking' ? [] : [finding]
 
-function compareArchitectures(peer: Peer, others: readonly Peer[]): Finding {
+function compareArchitectures(peer: Peer, others: readonly Peer[]): MachineFinding {
   const architecture = peer.facts.architecture
   const different = [...new Set(others.map((each) => each.facts.architecture))].filter(
     (each) => each !== architecture,
@@ -80,7 +80,10 @@ function compareArchitectures(peer: Peer, others: readonly Peer[]): Finding {
   )
 }
 
-function checkEncryption({ facts }: Peer, { encryptingVersions = [] }: ComparisonContext): Finding | null {
+function checkEncryption(
+  { facts }: Peer,
+  { encryptingVersions = [] }: ComparisonContext,
+): MachineFinding | null {
   const conflict = describeEncryptionConflict([facts.docker.version ?? '', ...encryptingVersions])
   if (facts.docker.version === null || conflict === null) return null
   return warning(
@@ -91,7 +94,7 @@ function checkEncryption({ facts }: Peer, { encryptingVersions = [] }: Compariso
 }
 
 /** Adds a note, but no warning, if another server's Docker is two or more major versions newer. */
-function compareDockerVersions(peer: Peer, others: readonly Peer[]): Finding | null {
+function compareDockerVersions(peer: Peer, others: readonly Peer[]): MachineFinding | null {
   const { version } = peer.facts.docker
   if (version === null) return null
   const newest = others
@@ -105,7 +108,7 @@ function compareDockerVersions(peer: Peer, others: readonly Peer[]): Finding | n
   )
 }
 
-function compareHostnames(peer: Peer, others: readonly Peer[]): Finding {
+function compareHostnames(peer: Peer, others: readonly Peer[]): MachineFinding {
   const individualFinding = hostnameFinding(peer, peer.facts)
   const duplicates = others.filter((each) => each.facts.hostname === peer.facts.hostname)
   if (individualFinding.severity !== 'fine' || duplicates.length === 0) return individualFinding

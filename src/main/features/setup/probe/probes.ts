@@ -1,12 +1,17 @@
 // The checks that run before a setup changes anything. They leave nothing behind on the servers.
-import type { Finding, MachineCheck, MachineFacts, ReachProbe } from '../../../../shared/model/setup/setup.ts'
+import type {
+  MachineFinding,
+  MachineCheck,
+  MachineFacts,
+  ReachProbe,
+} from '../../../../shared/model/setup/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 
 export interface InspectionResult {
   /** Null if Swarmdeck could not log in to the server. */
   readonly facts: MachineFacts | null
-  readonly findings: readonly Finding[]
+  readonly findings: readonly MachineFinding[]
 }
 
 export interface ComparisonContext {
@@ -46,7 +51,7 @@ export interface Probes {
   compare(
     checks: readonly MachineCheck[],
     context: ComparisonContext,
-  ): ReadonlyMap<string, readonly Finding[]>
+  ): ReadonlyMap<string, readonly MachineFinding[]>
   /**
    * Tests the swarm ports between the servers by sending packets to them. The ports are 2377/tcp (managers
    * only), 7946/tcp, 7946/udp and the UDP data path port. Calls `onProbe` when each test starts and finishes.

@@ -50,7 +50,7 @@ type Unfilled = NonNullable<ProposedService['unfilledVolumes']>[number]
 type Source = Pick<StackSource, 'files' | 'compose' | 'listings'> & {
   readonly folders: ReadonlyMap<string, ProjectFolder>
 }
-type Problem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'fixes'>
+type FolderProblem = Pick<PlanFinding, 'severity' | 'code' | 'message' | 'hint' | 'fixes'>
 type FolderMount = NonNullable<ReturnType<typeof findFolderMount>>
 
 /** A volume that stands for a mounted folder. */
@@ -72,7 +72,7 @@ interface Fill {
   readonly files: FolderFiles
   readonly nodes: readonly SwarmNode[]
   readonly labels: Readonly<Record<string, string>>
-  readonly problem: Problem | undefined
+  readonly problem: FolderProblem | undefined
   /** The nodes that need the files, but cannot get them. */
   readonly unfilled?: readonly SwarmNode[]
 }
@@ -243,7 +243,7 @@ function planCopy(volume: FolderVolume): Fill {
   const reachable = volume.nodes.filter(({ id }) => nodeVolumes.has(id))
   // A volume without the digest label is empty, because Docker created it for a task.
   const lacking = reachable.filter(({ id }) => findDigest(volume, id) === undefined)
-  const findProblem = (): Problem | undefined => {
+  const findProblem = (): FolderProblem | undefined => {
     if (mounts.some(({ isReadOnly }) => !isReadOnly))
       return {
         severity: 'error',
@@ -297,7 +297,7 @@ function planFirstFill(volume: FolderVolume): Fill {
   const [untracked] = listing.untracked
   // A folder for data usually starts empty.
   const isForData = volume.mounts.some(({ isReadOnly, service }) => !isReadOnly && !runsOnce(service.spec))
-  const missingFiles: Problem = {
+  const missingFiles: FolderProblem = {
     severity: volume.isProject && isForData ? 'note' : 'warning',
     code: 'plan.volumeEmpty',
     message: untracked
@@ -317,8 +317,8 @@ function planFirstFill(volume: FolderVolume): Fill {
 }
 
 /** The volume is not filled again, because something else may have written to it since. */
-const checkFirstFill = ({ item, folder, nodes, nodeVolumes }: FolderVolume): Problem | undefined =>
-  nodes.flatMap(({ id, hostname }): Problem | [] => {
+const checkFirstFill = ({ item, folder, nodes, nodeVolumes }: FolderVolume): FolderProblem | undefined =>
+  nodes.flatMap(({ id, hostname }): FolderProblem | [] => {
     const helper = nodeVolumes.get(id)?.find(({ name }) => name === item.name)?.fillHelper
     if (helper === undefined) return []
     return {
@@ -329,7 +329,7 @@ const checkFirstFill = ({ item, folder, nodes, nodeVolumes }: FolderVolume): Pro
     }
   })[0]
 
-function checkDigests(volume: FolderVolume, current: readonly string[]): Problem | undefined {
+function checkDigests(volume: FolderVolume, current: readonly string[]): FolderProblem | undefined {
   const digests = [...volume.nodeVolumes.keys()].flatMap((id) => findDigest(volume, id) ?? [])
   if (digests.every((digest) => current.includes(digest))) return undefined
   // A migration can also be a job that only writes to the folder, such as one that collects static files.
@@ -360,7 +360,9 @@ const listUnreachable = ({ nodes, nodeVolumes }: FolderVolume): SwarmNode[] =>
   nodes.filter(({ id }) => !nodeVolumes.has(id))
 
 /** A migration would succeed on an empty folder, so no option overrides this. */
-function checkMigrations(all: ReadonlyArray<Unfilled & { service: DesiredService }>): Problem | undefined {
+function checkMigrations(
+  all: ReadonlyArray<Unfilled & { service: DesiredService }>,
+): FolderProblem | undefined {
   const found = all.find(({ service }) => runsOnce(service.spec))
   if (found === undefined) return undefined
   return {
@@ -371,7 +373,7 @@ function checkMigrations(all: ReadonlyArray<Unfilled & { service: DesiredService
   }
 }
 
-function checkUnread(volume: FolderVolume): Problem | undefined {
+function checkUnread(volume: FolderVolume): FolderProblem | undefined {
   const unreachable = listUnreachable(volume)
   if (unreachable.length === 0) return undefined
   return {

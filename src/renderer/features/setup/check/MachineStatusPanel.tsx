@@ -4,7 +4,7 @@ import { Button, SegmentedControl, UnstyledButton } from '@mantine/core'
 import { IconCheck } from '@tabler/icons-react'
 import { useState } from 'react'
 import type { OperationStep } from '../../../../shared/state/operation.ts'
-import type { Finding, Repair, SetupMachine } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Repair, SetupMachine } from '../../../../shared/model/setup/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
@@ -31,7 +31,7 @@ export interface MachineBlockProps {
   readonly keys: readonly UnknownKey[]
   readonly prompts: readonly SecretPrompt[]
   /** Whether to show a fix or a problem under this server. */
-  readonly isShown: (item: Repair | Finding) => boolean
+  readonly isShown: (item: Repair | MachineFinding) => boolean
   /** The setup steps for this server. Empty until the setup starts. */
   readonly steps: readonly OperationStep[]
   /** Resumes the setup without this server. Provided only if this server failed and there are other servers. */

@@ -1,7 +1,7 @@
 // Shows a problem that the wizard cannot fix, with instructions for fixing it manually.
 // For a connectivity problem, the user can choose to continue anyway.
 import { Button } from '@mantine/core'
-import type { Finding } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding } from '../../../../shared/model/setup/setup.ts'
 import { Fixes } from '../../../ui/notice/Fixes.tsx'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { errorReport } from '../../../ui/notice/ErrorNotice.tsx'
@@ -17,7 +17,7 @@ export function ManualFixRow({
   finding,
 }: {
   readonly machineId: string
-  readonly finding: Finding
+  readonly finding: MachineFinding
 }) {
   const { setup, change } = useSetup()
   const { about, severity, text, reason, remedies, error } = finding

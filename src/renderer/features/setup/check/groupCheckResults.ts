@@ -1,7 +1,7 @@
 // Sorts a server's check results into three groups: passed, fixable by the wizard, and fixable only by hand.
 import {
   getRepairId,
-  type Finding,
+  type MachineFinding,
   type MachineCheck,
   type Repair,
   type Setup,
@@ -12,11 +12,11 @@ export const isRepairSelected = ({ choices }: Setup, { id, chosen }: Repair): bo
   choices.repairs[id] ?? chosen
 
 /** Returns the entry that is added to `choices.accepted` when the user chooses to ignore a problem. */
-export const getIgnoredProblemKey = (machineId: string, about: Finding['about']): string =>
+export const getIgnoredProblemKey = (machineId: string, about: MachineFinding['about']): string =>
   `${machineId}/${about}`
 
 /** Whether `repair` fixes `finding`. The repair may run on a server other than the one with the problem. */
-const fixesFinding = ({ remedies }: Finding, repair: Repair): boolean =>
+const fixesFinding = ({ remedies }: MachineFinding, repair: Repair): boolean =>
   remedies.some((each) => getRepairId(each) === repair.id)
 
 export interface MachineState {
@@ -25,8 +25,8 @@ export interface MachineState {
   /** The fixes to run on this server, including fixes that let other servers reach it. */
   readonly repairs: readonly Repair[]
   /** Problems that setup cannot fix automatically. */
-  readonly open: readonly Finding[]
-  readonly passed: readonly Finding[]
+  readonly open: readonly MachineFinding[]
+  readonly passed: readonly MachineFinding[]
 }
 
 export function groupCheckResults(setup: Setup, id: string): MachineState {
@@ -34,8 +34,8 @@ export function groupCheckResults(setup: Setup, id: string): MachineState {
   const repairs = setup.repairs.filter((each) => each.machineId === id)
   const findings = check?.findings ?? []
   const problems = findings.filter(({ severity }) => severity !== 'fine')
-  const isFixedLocally = (finding: Finding) => repairs.some((each) => fixesFinding(finding, each))
-  const isFixedOnPeer = (finding: Finding) =>
+  const isFixedLocally = (finding: MachineFinding) => repairs.some((each) => fixesFinding(finding, each))
+  const isFixedOnPeer = (finding: MachineFinding) =>
     setup.repairs.some(
       (each) => each.machineId !== id && isRepairSelected(setup, each) && fixesFinding(finding, each),
     )
@@ -50,7 +50,7 @@ export function groupCheckResults(setup: Setup, id: string): MachineState {
 
 /** For example, `Logged in as anna; Docker 29.1.3 is running`. Empty until the server is checked. */
 export function summarizePassed({ passed }: MachineState): string {
-  const textOf = (about: Finding['about']) => passed.find((each) => each.about === about)?.text ?? ''
+  const textOf = (about: MachineFinding['about']) => passed.find((each) => each.about === about)?.text ?? ''
   return [textOf('ssh'), textOf('docker')].filter((each) => each !== '').join('; ')
 }
 

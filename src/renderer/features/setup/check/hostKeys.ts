@@ -1,9 +1,9 @@
 // Collects the host keys that the user has not verified yet.
-import type { Finding, Setup } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Setup } from '../../../../shared/model/setup/setup.ts'
 import { hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
 import type { KeyToVerify } from '../../connections/HostKeyPrompt.tsx'
 
-const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
+const unknownKeyOf = (findings: readonly MachineFinding[]): HostKeyDetails | null => {
   const error = findings.find((each) => each.error?.code === 'ssh.hostKeyUnknown')?.error
   return error === undefined || error === null ? null : hostKeyOf(error)
 }

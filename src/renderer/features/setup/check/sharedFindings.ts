@@ -1,36 +1,36 @@
 // Finds the fixes and problems that several servers have in common, so that the wizard shows them once.
-import type { Finding, Repair, Setup } from '../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Repair, Setup } from '../../../../shared/model/setup/setup.ts'
 import { groupCheckResults } from './groupCheckResults.ts'
 
 export interface SharedGroup {
   readonly machineIds: readonly string[]
   /** Each entry has the same fix for every server of the group. */
   readonly repairs: Array<readonly [Repair, ...Repair[]]>
-  readonly findings: Finding[]
+  readonly findings: MachineFinding[]
 }
 
 export interface SharedFindings {
   /** The largest group comes first. */
   readonly groups: readonly SharedGroup[]
   /** All servers' copies of the shared fixes and problems. */
-  readonly items: ReadonlySet<Repair | Finding>
+  readonly items: ReadonlySet<Repair | MachineFinding>
 }
 
 const toRepairKey = ({ label, finding, commands, note, needed, restartWarning }: Repair): string =>
   JSON.stringify([label, finding, commands, note, needed, restartWarning])
 
-const toFindingKey = ({ about, severity, text, reason, remedies }: Finding): string =>
+const toFindingKey = ({ about, severity, text, reason, remedies }: MachineFinding): string =>
   JSON.stringify([about, severity, text, reason, remedies.map(({ commands }) => commands)])
 
 /** Errors and blocked routes have controls that apply to one server. */
-const canShare = ({ error, about }: Finding): boolean => error === null && about !== 'reachability'
+const canShare = ({ error, about }: MachineFinding): boolean => error === null && about !== 'reachability'
 
 export function findSharedFindings(setup: Setup): SharedFindings {
   const states = setup.choices.machines
     .map(({ id }) => ({ id, ...groupCheckResults(setup, id) }))
     .filter(({ isChecking }) => !isChecking)
   const groups = new Map<string, SharedGroup>()
-  const items = new Set<Repair | Finding>()
+  const items = new Set<Repair | MachineFinding>()
   const getGroup = (machineIds: readonly string[]): SharedGroup => {
     const group = groups.get(machineIds.join()) ?? { machineIds, repairs: [], findings: [] }
     groups.set(machineIds.join(), group)

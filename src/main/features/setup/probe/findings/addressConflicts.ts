@@ -1,5 +1,5 @@
 // Detects addresses that conflict with another server or with the swarm's address pool.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import type { ComparisonContext } from '../probes.ts'
 import { blocking, warning, type RemedyTarget } from './finding.ts'
 import { upgradeDockerRemedy } from './dockerPackages.ts'
@@ -32,7 +32,7 @@ export function compareAddresses(
   peer: NamedMachine,
   peers: readonly NamedMachine[],
   context: ComparisonContext,
-): Finding {
+): MachineFinding {
   const individualFinding = addressFinding(peer, peer.facts)
   const [first] = peer.facts.addresses
   if (!first) return individualFinding
@@ -68,7 +68,7 @@ export function compareAddresses(
 /** The setup itself needs the first two subnets of the pool: one for ingress and one for the network test. */
 const SETUP_SUBNET_COUNT = 2
 
-export function subnetFindings({ facts }: NamedMachine, context: ComparisonContext): Finding[] {
+export function subnetFindings({ facts }: NamedMachine, context: ComparisonContext): MachineFinding[] {
   const isNewSwarm = context.targetSwarmId === null
   // An existing swarm's address pool cannot be changed. So for an existing swarm, report only the overlaps
   // that the user can fix: local Docker networks, which can be recreated with another subnet.

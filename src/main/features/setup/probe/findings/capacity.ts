@@ -1,5 +1,5 @@
 // Checks a server's disk space, memory and kernel modules.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
 import { capitalize } from '../../../../../shared/text/strings.ts'
 import { GIB } from '../../../../../shared/util/unitSizes.ts'
@@ -23,7 +23,7 @@ const RECOMMENDED_FREE_RATIO = 0.1
 /** The threshold is below 512 MiB, because a 512 MiB server reports slightly less memory than that. */
 const RECOMMENDED_MEMORY_BYTES = 450 * 1024 ** 2
 
-export function diskFinding(inspection: Inspection): Finding {
+export function diskFinding(inspection: Inspection): MachineFinding {
   const { facts, imageDisk } = inspection.reading
   const { disk, docker } = facts
   if (disk === null)
@@ -68,7 +68,7 @@ const pruneRemedy = (target: RemedyTarget) =>
     note: 'Deletes stopped containers, unused networks and every image that no container uses. This cannot be undone.',
   })
 
-export function memoryFinding({ reading }: Inspection): Finding {
+export function memoryFinding({ reading }: Inspection): MachineFinding {
   const { memoryBytes, cpus } = reading.facts
   if (memoryBytes === null)
     return warning('memory', 'The memory size could not be read', 'A manager needs 512 MiB of memory.')
@@ -89,7 +89,7 @@ export function memoryFinding({ reading }: Inspection): Finding {
 }
 
 /** Reports only the most serious missing kernel module. */
-export function kernelFinding(inspection: Inspection): Finding {
+export function kernelFinding(inspection: Inspection): MachineFinding {
   const { facts } = inspection.reading
   const { modules, docker } = facts
   const target = toRemedyTarget(inspection)
@@ -129,7 +129,7 @@ export function kernelFinding(inspection: Inspection): Finding {
 }
 
 /** Returns null unless the server is an LXC container in which Docker's load balancers may fail. */
-function lxcFinding(inspection: Inspection): Finding | null {
+function lxcFinding(inspection: Inspection): MachineFinding | null {
   const { lxc } = inspection.reading
   if (lxc === null) return null
   const text = 'Virtual IPs and published ports will not work in this LXC container'

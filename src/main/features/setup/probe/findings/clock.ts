@@ -1,5 +1,5 @@
 // Compares a server's clock with this computer's, or with the time that most servers agree on.
-import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
 import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
 /** Clock skew above this limit puts logs and events out of order. */
@@ -35,7 +35,7 @@ export function clockFinding(
   target: RemedyTarget,
   facts: ClockFacts,
   reference = findReferenceClock([facts]),
-): Finding {
+): MachineFinding {
   const { clockOffsetMs, isClockSynchronized = false } = facts
   if (clockOffsetMs === null)
     return warning(

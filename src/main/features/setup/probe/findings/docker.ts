@@ -1,5 +1,5 @@
 // Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { detectIsolatedEngine } from '../machine/engineStatus.ts'
 import {
   type Inspection,
@@ -27,7 +27,7 @@ const minDockerVersion = '20.10'
 const daemonConfigPath = '/etc/docker/daemon.json'
 
 /** live-restore keeps containers running while the daemon is down. It is incompatible with swarm mode. */
-function liveRestoreFinding(inspection: Inspection): Finding {
+function liveRestoreFinding(inspection: Inspection): MachineFinding {
   const { facts, snap, liveRestoreInFile } = inspection.reading
   if (facts.docker.liveRestore !== true) return passed('liveRestore', 'live-restore is off')
   const remedy = { id: 'liveRestore.off', label: 'Turn live-restore off' }
@@ -55,7 +55,7 @@ function liveRestoreFinding(inspection: Inspection): Finding {
   ])
 }
 
-export function dockerFindings(inspection: Inspection): Finding[] {
+export function dockerFindings(inspection: Inspection): MachineFinding[] {
   const installation = dockerFinding(inspection)
   const { docker } = inspection.reading.facts
   if (!docker.installed || inspection.reading.podman) return [installation]
@@ -75,7 +75,7 @@ export function dockerFindings(inspection: Inspection): Finding[] {
  * Docker's nftables backend works with Swarm only if the `iptables` option is off or the `swarm-nftables`
  * feature is on. The Docker API reports neither setting, so this check can only warn.
  */
-function firewallBackendFindings(inspection: Inspection): Finding[] {
+function firewallBackendFindings(inspection: Inspection): MachineFinding[] {
   const { engine } = inspection
   if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)
     return []
@@ -96,7 +96,7 @@ function firewallBackendFindings(inspection: Inspection): Finding[] {
   ]
 }
 
-function dockerFinding(inspection: Inspection): Finding {
+function dockerFinding(inspection: Inspection): MachineFinding {
   const { reading, engine } = inspection
   const { docker } = reading.facts
   const target = toRemedyTarget(inspection)
@@ -159,7 +159,7 @@ function dockerFinding(inspection: Inspection): Finding {
   )
 }
 
-function versionFinding(inspection: Inspection): Finding {
+function versionFinding(inspection: Inspection): MachineFinding {
   const { engine, reading } = inspection
   const { version } = reading.facts.docker
   if (version !== null && isVersionBelow(version, minDockerVersion))
@@ -181,7 +181,7 @@ function versionFinding(inspection: Inspection): Finding {
   return passed('dockerVersion', formatDockerVersion(reading.facts))
 }
 
-function accessFinding(inspection: Inspection): Finding {
+function accessFinding(inspection: Inspection): MachineFinding {
   const { reading, engine } = inspection
   const { facts } = reading
   const { login: username } = facts

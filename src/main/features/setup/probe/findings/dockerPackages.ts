@@ -1,6 +1,6 @@
 // Installs Docker from the distribution's packages if they are recent enough, and otherwise from Docker's
 // repository. Only the Debian commands have been tested. The others follow each distribution's docs.
-import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 import {
   blocking,
@@ -133,7 +133,7 @@ export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
  * Reports invalid apt sources. Swarmdeck does not fix them automatically, because only the user knows which
  * entry is correct and which other software depends on it.
  */
-export function packageFindings(inspection: Inspection): Finding[] {
+export function packageFindings(inspection: Inspection): MachineFinding[] {
   const { aptError, aptFiles, facts } = inspection.reading
   if (aptError === '' || facts.docker.installed) return []
   const file = aptFiles.at(-1)

@@ -1,5 +1,5 @@
 // Detects cloned servers and servers that are listed twice.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 
@@ -9,7 +9,7 @@ interface NamedMachine extends RemedyTarget {
 }
 
 /** Returns no finding if the engine ID is unknown. */
-export function identityFinding(peer: NamedMachine, others: readonly NamedMachine[]): Finding[] {
+export function identityFinding(peer: NamedMachine, others: readonly NamedMachine[]): MachineFinding[] {
   const { engineId } = peer.facts.docker
   if (engineId === null) return []
   const duplicates = others.filter((each) => each.facts.docker.engineId === engineId)

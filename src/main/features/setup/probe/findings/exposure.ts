@@ -1,11 +1,11 @@
 // Checks a server for security risks: open swarm ports, SSH password logins and an unprotected Docker API.
-import { restrictRemedyId, type Finding } from '../../../../../shared/model/setup/setup.ts'
+import { restrictRemedyId, type MachineFinding } from '../../../../../shared/model/setup/setup.ts'
 import { restrictCommands } from '../../firewallPlan.ts'
 import { manualRemedy, passed, rootRemedy, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
 const risk = 'Overlay network traffic has no authentication, so restrict the swarm ports to the other nodes.'
 
-function firewallFinding(inspection: Inspection): Finding {
+function firewallFinding(inspection: Inspection): MachineFinding {
   const {
     openPorts,
     reading: { facts },
@@ -34,7 +34,7 @@ function firewallFinding(inspection: Inspection): Finding {
   ])
 }
 
-export function exposureFindings(inspection: Inspection): Finding[] {
+export function exposureFindings(inspection: Inspection): MachineFinding[] {
   const { acceptsPasswords, plainTcp } = inspection.reading.remoteAccess
   const target = toRemedyTarget(inspection)
   const findings = [firewallFinding(inspection)]

@@ -1,7 +1,7 @@
 // Helpers that create findings and remedies. A finding is the result of one check on a server. A remedy is a
 // list of commands that fixes a problem.
 import type { AppError } from '../../../../../shared/errors.ts'
-import type { Finding, Remedy } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, Remedy } from '../../../../../shared/model/setup/setup.ts'
 import type { EngineStatus } from '../machine/engineStatus.ts'
 import type { MachineReading } from '../machine/inspectionResult.ts'
 
@@ -16,9 +16,9 @@ export interface Inspection {
   readonly refusesForwarding?: boolean
 }
 
-export type FindingTopic = Finding['about']
+export type FindingTopic = MachineFinding['about']
 
-export const passed = (about: FindingTopic, text: string): Finding => ({
+export const passed = (about: FindingTopic, text: string): MachineFinding => ({
   about,
   severity: 'fine',
   text,
@@ -33,7 +33,7 @@ export const warning = (
   text: string,
   reason: string,
   remedies: readonly Remedy[] = [],
-): Finding => ({ about, severity: 'warning', text, reason, remedies: [...remedies], error: null })
+): MachineFinding => ({ about, severity: 'warning', text, reason, remedies: [...remedies], error: null })
 
 export const blocking = (
   about: FindingTopic,
@@ -41,7 +41,7 @@ export const blocking = (
   reason: string,
   remedies: readonly Remedy[] = [],
   error: AppError | null = null,
-): Finding => ({
+): MachineFinding => ({
   about,
   severity: 'blocking',
   text,

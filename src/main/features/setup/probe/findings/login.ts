@@ -1,6 +1,6 @@
 // Checks a server's SSH login, host key, operating system and root access.
 import { AppError, type ErrorCode } from '../../../../../shared/errors.ts'
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import {
   classifySudoError,
   findSudoReason,
@@ -15,7 +15,7 @@ const hostKeyCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.hostKeyRevoked',
 ])
 
-export function loginFailureFinding(error: AppError): Finding {
+export function loginFailureFinding(error: AppError): MachineFinding {
   switch (error.code) {
     case 'ssh.hostKeyUnknown':
       return blocking(
@@ -40,7 +40,7 @@ export function loginFailureFinding(error: AppError): Finding {
   }
 }
 
-export function loginFindings(inspection: Inspection): Finding[] {
+export function loginFindings(inspection: Inspection): MachineFinding[] {
   const { facts } = inspection.reading
   // Only SSH connections have a host key.
   const key = inspection.address.includes('@') ? [passed('hostKey', 'The host key is known')] : []
@@ -66,7 +66,7 @@ export const formatSystem = ({
 }: Pick<MachineFacts, 'os' | 'architecture' | 'kernel'>): string =>
   `${os.name === '' ? 'Linux' : os.name}, ${architecture}, kernel ${kernel}`
 
-export function systemFinding(inspection: Inspection): Finding {
+export function systemFinding(inspection: Inspection): MachineFinding {
   const { facts, system } = inspection.reading
   if (system !== 'Linux') {
     return blocking(
@@ -84,7 +84,7 @@ export function systemFinding(inspection: Inspection): Finding {
   return passed('system', formatSystem(facts))
 }
 
-export function rootFinding(inspection: Inspection): Finding {
+export function rootFinding(inspection: Inspection): MachineFinding {
   const { facts, sudoError } = inspection.reading
   if (facts.root === 'root') return passed('root', 'The user has root access')
   const passwordState = classifySudoError(sudoError)

@@ -1,11 +1,11 @@
 // Checks a server's hostname, addresses and MTU. These checks run again when servers are compared.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
 
 export function hostnameFinding(
   target: RemedyTarget,
   facts: Pick<MachineFacts, 'hostname' | 'tools' | 'addresses'>,
-): Finding {
+): MachineFinding {
   const { hostname } = facts
   if (/^(localhost(\..*)?|\(none\)|)$/i.test(hostname))
     return warning(
@@ -39,7 +39,7 @@ export function renameRemedy(
 export function addressFinding(
   target: RemedyTarget,
   facts: Pick<MachineFacts, 'addresses' | 'subnets'>,
-): Finding {
+): MachineFinding {
   const [first, ...others] = facts.addresses
   if (!first)
     return blocking(
@@ -81,7 +81,7 @@ export const getInterfaceMtu = (
 ): number | undefined => (addresses.find(({ address }) => address === advertised) ?? addresses[0])?.mtu
 
 /** A small MTU is usually harmless, because the kernel adapts, so only the overlay test warns about it. */
-export function mtuFinding(facts: Pick<MachineFacts, 'addresses'>, advertised?: string): Finding {
+export function mtuFinding(facts: Pick<MachineFacts, 'addresses'>, advertised?: string): MachineFinding {
   const mtu = getInterfaceMtu(facts, advertised)
   return passed(
     'mtu',

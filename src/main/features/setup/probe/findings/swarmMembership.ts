@@ -1,7 +1,7 @@
 // Checks whether a server is already in a swarm. The check runs twice: in `inspectMachine.ts`, and then in
 // `compareServers.ts`, which knows which swarm the server is meant to join.
 import { assertNever } from '../../../../../shared/errors.ts'
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 
 export interface SwarmContext {
@@ -16,7 +16,7 @@ export interface SwarmContext {
 
 const dockerErrorPrefix = ' Docker reports: '
 /** Extracts Docker's error message from the `reason` text of an earlier `swarmFinding` result. */
-export const extractSwarmError = (finding: Finding | undefined): string =>
+export const extractSwarmError = (finding: MachineFinding | undefined): string =>
   finding?.reason.split(dockerErrorPrefix)[1] ?? ''
 
 export function swarmFinding(
@@ -24,7 +24,7 @@ export function swarmFinding(
   facts: Pick<MachineFacts, 'swarm' | 'docker'>,
   context: SwarmContext,
   swarmError = '',
-): Finding {
+): MachineFinding {
   const { swarm, docker } = facts
   const { targetSwarmId, members } = context
   const isInTargetSwarm =

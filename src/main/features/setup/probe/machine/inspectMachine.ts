@@ -1,7 +1,7 @@
 // Collects a server's details over a single connection, and runs the checks that involve only that server.
 import { TUNNEL_PORT } from '../../../../../shared/apps/localImages.ts'
 import { AppError } from '../../../../../shared/errors.ts'
-import type { Finding } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding } from '../../../../../shared/model/setup/setup.ts'
 import { withTimeout } from '../../../../../shared/util/withTimeout.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../../../shared/model/swarm/swarm.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
@@ -95,7 +95,7 @@ export async function readMachine(shell: Shell, signal: AbortSignal): Promise<Ma
   }
 }
 
-export function findingsOf(inspection: Inspection): Finding[] {
+export function findingsOf(inspection: Inspection): MachineFinding[] {
   const { reading, engine } = inspection
   const { facts } = reading
   const system = systemFinding(inspection)
@@ -119,7 +119,7 @@ export function findingsOf(inspection: Inspection): Finding[] {
   ]
 }
 
-const timeoutFinding = (host: Host): Finding => {
+const timeoutFinding = (host: Host): MachineFinding => {
   const error = new AppError(
     'timeout',
     `${host.address} did not respond within ${INSPECT_TIMEOUT_MS / 1000} s.`,

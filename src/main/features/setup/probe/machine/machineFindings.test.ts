@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { finding, type Finding, type MachineFacts } from '../../../../../shared/model/setup/setup.ts'
+import { finding, type MachineFinding, type MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import type { Inspection } from '../findings/finding.ts'
 import {
   respondingEngine,
@@ -11,12 +11,12 @@ import { withEngine } from './engineStatus.ts'
 import { findingsOf } from './inspectMachine.ts'
 import { parseInspectionOutput } from './parseInspectionOutput.ts'
 
-const findingFor = (inspection: Inspection, about: Finding['about']): Finding => {
+const findingFor = (inspection: Inspection, about: MachineFinding['about']): MachineFinding => {
   const found = findingsOf(inspection).filter((each) => each.about === about)
   expect(found).toHaveLength(1)
   return finding.parse(found[0])
 }
-const commands = (inspection: Inspection, about: Finding['about']): string[] =>
+const commands = (inspection: Inspection, about: MachineFinding['about']): string[] =>
   findingFor(inspection, about).remedies[0]?.commands ?? []
 
 const withFacts = (inspection: Inspection, facts: Partial<MachineFacts>): Inspection => ({

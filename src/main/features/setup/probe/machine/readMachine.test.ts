@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../../../shared/errors.ts'
-import type { Finding } from '../../../../../shared/model/setup/setup.ts'
+import type { MachineFinding } from '../../../../../shared/model/setup/setup.ts'
 import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
 import { loadInspection } from '../../../../../testing/setup/inspectionFixture.ts'
 import { findingsOf, readMachine } from './inspectMachine.ts'
@@ -25,7 +25,8 @@ async function read(asRoot: string | AppError): Promise<MachineReading> {
   })
   return readMachine(await host.shell(signal), signal)
 }
-const findings = (reading: MachineReading): Finding[] => findingsOf({ ...loadInspection('rocky9'), reading })
+const findings = (reading: MachineReading): MachineFinding[] =>
+  findingsOf({ ...loadInspection('rocky9'), reading })
 const root = (reading: MachineReading) => findings(reading).find(({ about }) => about === 'root')
 
 it('reads as root with the sudo password, keeps the user name and makes fixes runnable', async () => {
