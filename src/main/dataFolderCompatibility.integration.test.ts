@@ -1,5 +1,5 @@
-// Data folders from released versions must open intact, including encrypted secrets. Formats 21 to 26 are the folder of
-// format 10 after a version with that format opened it and redeployed its stack.
+// Data folders from released versions must open intact, including encrypted secrets. The later ones are the folder of
+// format 10 after that version opened it and redeployed its stack.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,12 +16,15 @@ const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'desktop', user: 'ana' },
 }
-describe.each([5, 10, 21, 23, 24, 26])('a database in format %i', (format) => {
+describe.each([
+  ...[5, 10, 21, 23, 24, 26].map((format) => [`format${format}`, format] as const),
+  ['74f928b8', 26] as const,
+])('the database %s', (file, format) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-'))
   let app: TestApp
   let socketPath = ''
   beforeAll(async () => {
-    const database = readFileSync(new URL(`../testing/data/store/format${format}.db.gz`, import.meta.url))
+    const database = readFileSync(new URL(`../testing/data/store/${file}.db.gz`, import.meta.url))
     mkdirSync(join(folder, 'data'))
     writeFileSync(join(folder, 'data', 'swarmdeck.db'), gunzipSync(database))
     app = await testApp({
@@ -87,7 +90,7 @@ describe.each([5, 10, 21, 23, 24, 26])('a database in format %i', (format) => {
     const { id } = await colleague.handlers.connections.add({ name: 'a', readOnly: false, endpoint }, context)
     const shared = testStack(colleague, id, 'hello')
     const imported = (await shared.revisions()).slice(1).map((each) => ({ ...each, live: undefined }))
-    expect(imported).toEqual(before.map((each) => ({ ...each, who: each.author })))
+    expect(imported).toEqual(before.map((each) => ({ ...each, who: each.author, hasLog: undefined })))
     expect(await shared.savedText()).toContain('nginx:${TAG}')
   })
 

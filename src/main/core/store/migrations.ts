@@ -1,7 +1,8 @@
 // Schema migrations, one per version (PRAGMA user_version). Never edit a released migration.
 import type { DatabaseSync } from 'node:sqlite'
+import { convertDocuments } from './convertDocuments.ts'
 
-const steps: readonly string[] = [
+const steps: ReadonlyArray<string | ((database: DatabaseSync) => void)> = [
   `
   CREATE TABLE connections (
     id TEXT PRIMARY KEY,
@@ -381,6 +382,7 @@ const steps: readonly string[] = [
   `,
   // The list of problems reads the last day's failures every few seconds.
   `CREATE INDEX IF NOT EXISTS audit_failures ON audit (connection_id, at) WHERE outcome IN ('failed', 'rolledBack');`,
+  convertDocuments,
 ]
 
 /** The version this release writes. */
@@ -399,7 +401,9 @@ export function migrate(database: DatabaseSync): void {
   try {
     // Another process may have migrated the database while this one waited for the write lock.
     const from = readVersion(database)
-    for (const step of steps.slice(from)) database.exec(step)
+    for (const step of steps.slice(from))
+      if (typeof step === 'string') database.exec(step)
+      else step(database)
     if (from < schemaVersion) database.exec(`PRAGMA user_version = ${schemaVersion}`)
     database.exec('COMMIT')
   } catch (error) {

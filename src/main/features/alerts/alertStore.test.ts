@@ -13,16 +13,6 @@ it('uses the current default rule names in a new installation, even after a rest
   expect(ruleNames(createAlertStore(database))).toContain('Cluster unreachable')
 })
 
-it('keeps the old rule names in an upgraded installation, whether or not the rules were saved', () => {
-  const database = openMemoryDatabase()
-  database.exec(ADD_CONNECTION)
-  const store = createAlertStore(database)
-  expect(ruleNames(store)).toContain('Cluster out of reach')
-  store.updateSettings((settings) => settings)
-  database.exec('DELETE FROM connections')
-  expect(ruleNames(createAlertStore(database))).toContain('Cluster out of reach')
-})
-
 it('reads the rule ID from the key of a stored alert', () => {
   const database = openMemoryDatabase()
   database.exec(ADD_CONNECTION)

@@ -13,7 +13,7 @@ import {
 } from '../../../shared/state/alert.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, receivesNewRule, withLegacyName } from './defaultRules.ts'
+import { defaultAlertRules, receivesNewRule } from './defaultRules.ts'
 import { parseAlertKey } from './problemKey.ts'
 
 const settings = z.object({
@@ -21,7 +21,7 @@ const settings = z.object({
   /** Credentials, which include webhook URLs, are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
   /** The IDs of the default rules added so far. Each is added only once, so a deleted rule stays deleted. */
-  offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),
+  offered: z.array(z.string()),
 })
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 
@@ -206,20 +206,17 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       id,
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  // Save the default rules only in a new installation, which has no connections yet. Upgraded installations
-  // keep the rule names of earlier releases, because their alert history uses those names.
   write(
-    'INSERT OR IGNORE INTO alert_settings (id, document) SELECT 1, ? WHERE NOT EXISTS (SELECT 1 FROM connections)',
+    'INSERT OR IGNORE INTO alert_settings (id, document) VALUES (1, ?)',
     serializeSettings({ rules: defaultAlertRules, channels: [] }),
   )
   const readSettings = (): AlertSettings =>
     withStoreErrors('read the alert rules', () => {
       const stored = database.prepare('SELECT document FROM alert_settings').get()
-      if (stored === undefined) return { rules: defaultAlertRules.map(withLegacyName), channels: [] }
       const { rules, channels, offered } = settings.parse(
         JSON.parse(z.object({ document: z.string() }).parse(stored).document),
       )
-      const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id)).map(withLegacyName)
+      const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id))
       const subscribe = (added: AlertRule): AlertRule => ({
         ...added,
         channels: channels.map(({ id }) => id).filter((id) => receivesNewRule(id, added, rules)),

@@ -333,8 +333,8 @@ it('adds the default rules of a later release only once', () => {
   const known = rules.slice(0, 13).map((rule) => ({ ...rule, channels: ['ops'] }))
   const channels = [{ id: 'ops', name: '', kind: 'command', target: 'true' }]
   store.database
-    .prepare('INSERT INTO alert_settings VALUES (1, ?)')
-    .run(JSON.stringify({ rules: known, channels }))
+    .prepare('UPDATE alert_settings SET document = ?')
+    .run(JSON.stringify({ rules: known, channels, offered: known.map(({ id }) => id) }))
   const offered = alertStore.settings().rules
   expect(offered.map(({ id }) => id)).toEqual(rules.map(({ id }) => id))
   expect(offered.every((rule) => rule.channels.includes('ops'))).toBe(true)

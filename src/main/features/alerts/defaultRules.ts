@@ -1,6 +1,4 @@
-// The default alert rules. Some rules had different names in earlier releases. The old names are still
-// needed, because rule names are stored, sent to webhooks, and compared when rules are copied to the
-// always-on host.
+// The default alert rules.
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { FindingKind, FindingWithoutAlert } from '../../../shared/state/findingKinds.ts'
 
@@ -76,13 +74,7 @@ export function receivesNewRule(channelId: string, added: AlertRule, saved: read
   return saved.some(isReceived) && (added.id === 'monitoring' || defaults.every(isReceived))
 }
 
-/**
- * Settings saved by the first release do not record which default rules were added. This list is used
- * instead.
- */
-export const FIRST_RELEASE_RULE_IDS = defaultAlertRules.slice(0, 13).map(({ id }) => id)
-
-/** The default names in earlier releases, by rule id. */
+/** The names that upgraded installations still have and that scripts may use, by rule ID. */
 const LEGACY_NAMES = new Map([
   ['away', 'Cluster out of reach'],
   ['replicas', 'Service short of replicas'],

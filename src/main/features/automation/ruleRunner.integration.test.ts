@@ -313,24 +313,6 @@ describe('data stored before rules had codes and owners', () => {
     expect(alerts()).toEqual([])
   })
 
-  it.each([
-    [{ why: 'schedule' }, 'schedule'],
-    [{ why: 'schedule, late' }, 'catchUp'],
-    [{ why: 'by hand' }, 'manual'],
-    [{ why: 'commit abc1234 “Fix” by mia', commit: 'abc1234' }, 'commit'],
-    [{ why: 'CPU at 90 %' }, 'unknown'],
-  ])('opens the run %j with the trigger %s', async (reason, trigger) => {
-    const { database, ruleStore } = await withStoredRules()
-    const run = { outcome: 'done', detail: '2 of 2 run', log: ['Restarting web'], ruleName: 'x', ...reason }
-    const at = '2026-05-04T03:00:00.000Z'
-    database
-      .prepare(
-        'INSERT INTO automation_runs (rule_id, program, began_at, ended_at, document) VALUES (?, ?, ?, ?, ?)',
-      )
-      .run('ada', 'gone', at, at, JSON.stringify(run))
-    expect(ruleStore.latestRun('ada')).toMatchObject({ ...run, trigger })
-  })
-
   it('matches the creator to a valid token by name, once', async () => {
     const tokens = [
       { id: 't1', name: 'mia', expiresAt: null, isExpired: false },

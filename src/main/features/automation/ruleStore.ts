@@ -7,6 +7,8 @@ import {
   type AutomationRule,
   type AutomationRun,
 } from '../../../shared/state/automation.ts'
+import { recordOf } from '../../../shared/util/json.ts'
+import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
 
@@ -58,7 +60,6 @@ export interface RuleStore {
 export const MAX_RUNS_PER_RULE = 100
 const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
 const labelRow = z.object({ connection_id: z.string() })
-const runFields = z.looseObject({})
 const runRow = z.object({
   id: z.number(),
   rule_id: z.string(),
@@ -68,18 +69,9 @@ const runRow = z.object({
   document: z.string(),
 })
 
-const HAS_RESULT = "document ->> 'outcome' IN ('done', 'failed')"
-
-/**
- * Earlier releases stored only the `why` text of a run, so `trigger` is derived from that text. The strings
- * below must match the stored data exactly.
- */
-function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun['trigger'] {
-  if (commit !== undefined) return 'commit'
-  if (why === 'schedule') return 'schedule'
-  if (why === 'schedule, late') return 'catchUp'
-  return why === 'by hand' ? 'manual' : 'unknown'
-}
+/** Null for a damaged run, which would otherwise fail the whole query. */
+const OUTCOME = "iif(json_valid(document), document ->> 'outcome', NULL)"
+const HAS_RESULT = `${OUTCOME} IN ('done', 'failed')`
 
 export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) => boolean): RuleStore {
   const currentProcess = createInstanceId()
@@ -120,15 +112,8 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
             ended_at: endedAt,
             document,
           } = runRow.parse(each)
-          const fields = runFields.parse(JSON.parse(document))
-          const { data } = automationRun.safeParse({
-            trigger: legacyTrigger(fields),
-            ...fields,
-            id,
-            ruleId,
-            beganAt,
-            endedAt,
-          })
+          const fields = recordOf(tryParseJson(document))
+          const { data } = automationRun.safeParse({ ...fields, id, ruleId, beganAt, endedAt })
           return data === undefined ? [] : [{ run: data, program }]
         }),
     )
@@ -231,8 +216,7 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
     lastResult: (ruleId) =>
       runs(`rule_id = ? AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1`, ruleId)[0]?.run ?? null,
     latestRun: (ruleId) =>
-      runs("rule_id = ? AND document ->> 'outcome' <> 'skipped' ORDER BY id DESC LIMIT 1", ruleId)[0]?.run ??
-      null,
+      runs(`rule_id = ? AND ${OUTCOME} <> 'skipped' ORDER BY id DESC LIMIT 1`, ruleId)[0]?.run ?? null,
     isRunning: (ruleId) => runs('rule_id = ? AND ended_at IS NULL', ruleId).length > 0,
     followingLabels: () =>
       withStoreErrors(

@@ -62,7 +62,7 @@ const runSpec = z.object({
 })
 export type RunSpec = NonNullable<SetupDocument['spec']>
 
-const currentDocument = z.object({
+const storedSetup = z.object({
   id: z.string(),
   kind: z.enum(['new', 'join']),
   connectionId: z.string().nullable(),
@@ -82,7 +82,7 @@ const currentDocument = z.object({
   /** The current or most recent operation, and the process that runs it. */
   operation: z.object({ id: z.string(), program: z.string(), at: z.iso.datetime() }).nullable(),
 })
-type StoredDocument = z.infer<typeof currentDocument>
+type StoredDocument = z.infer<typeof storedSetup>
 
 /** Three fields are stored under other names, which released data folders use. */
 function fromStored({ scene, begun, ...rest }: StoredDocument) {
@@ -96,52 +96,7 @@ export function toStored({ spec, attemptedIds, ...rest }: SetupDocument): Stored
   return { ...rest, scene: spec && toScene(spec), begun: attemptedIds }
 }
 
-/** Earlier releases stored progress in this format. It is converted to the current fields when it is read. */
-const legacyRun = z.object({
-  state: z.enum(['running', 'stopped', 'undoing', 'undone', 'done']),
-  steps: z.array(
-    z.object({
-      kind: z.string(),
-      machineId: z.string().nullable(),
-      state: z.string(),
-      startedAt: z.string().nullable(),
-    }),
-  ),
-})
-const legacyExtras = z.object({ extras: z.object({ verifyImage: z.string().nullable() }) })
-const legacyDocument = z.looseObject({
-  choices: z.looseObject({}),
-  scene: z.looseObject({}).nullable(),
-  run: legacyRun.nullable(),
-})
-
-const withVerifyImage = (input: Record<string, unknown>): Record<string, unknown> => {
-  const parsed = legacyExtras.safeParse(input)
-  return parsed.success ? { ...input, verifyImage: parsed.data.extras.verifyImage } : input
-}
-
-export const setupDocument = z.preprocess((input) => {
-  const legacy = legacyDocument.safeParse(input)
-  if (!legacy.success) return input
-  const { run, scene: spec, choices, ...rest } = legacy.data
-  const startedSteps = (run?.steps ?? []).filter(
-    ({ kind, state, startedAt }) =>
-      ['init', 'joinManager', 'joinWorker'].includes(kind) &&
-      startedAt !== null &&
-      state !== 'undone' &&
-      state !== 'skipped',
-  )
-  const isUndoing = run?.state === 'undoing' || run?.steps.some(({ state }) => state === 'undoFailed')
-  return {
-    ...rest,
-    choices: withVerifyImage(choices),
-    scene: spec === null || run?.state === 'undone' ? null : withVerifyImage(spec),
-    begun: startedSteps.flatMap(({ machineId }) => machineId ?? []),
-    ended: run === null ? null : run.state === 'done' || run.state === 'undone' ? run.state : 'stopped',
-    isUndoing,
-    operation: null,
-  }
-}, currentDocument.transform(fromStored))
+export const setupDocument = storedSetup.transform(fromStored)
 
 /** Creates a draft setup. If `connectionId` is null, the setup creates a new swarm instead of joining one. */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {

@@ -6,6 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { Log } from '../../core/deps.ts'
 import { createNodeConnectionTable } from '../../core/nodeConnections/nodeConnectionTable.ts'
+import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { setupDocument, toStored, type SetupDocument } from './setupDocument.ts'
 
@@ -32,7 +33,7 @@ export function setupTable(database: DatabaseSync, log: Log): SetupTable {
     const { id, document: text } = row.parse(input)
     const cached = documentCache.get(id)
     if (cached?.text === text) return cached.document
-    const read = setupDocument.safeParse(JSON.parse(text))
+    const read = setupDocument.safeParse(tryParseJson(text))
     if (!read.success) log('warn', 'A saved setup could not be read', { id, error: String(read.error) })
     documentCache.set(id, { text, document: read.data ?? null })
     return read.data ?? null
