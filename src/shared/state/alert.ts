@@ -159,10 +159,9 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   impact: z.object({ summary: z.string(), serviceIds: z.array(z.string()) }).optional(),
   id: z.number().int(),
   connectionId: z.string(),
-  /** Missing in responses from older releases. */
-  ruleId: z.string().optional(),
-  /** Identifies the problem, also across installations. Missing in responses from older releases. */
-  key: z.string().optional(),
+  ruleId: z.string(),
+  /** Identifies the problem, also across installations. */
+  key: z.string(),
   /** The name of the always-on host, if it raised this alert. */
   host: z.string().optional(),
   /** True if work on the always-on host failed. The cluster's health does not include such failures. */
@@ -175,7 +174,7 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   period: z
     .object({ from: z.iso.datetime(), to: z.iso.datetime().optional(), isRepeated: z.boolean() })
     .optional(),
-  /** When the recovery was announced. Null if it has not been, and missing in responses from older releases. */
+  /** When the recovery was announced. Null if it has not been. Missing in alerts that older releases stored. */
   resolvedAt: z.iso.datetime().nullish(),
   /** Set if the problem keeps returning. The message about the alert, or about its end, waits until then. */
   heldUntil: z.iso.datetime().optional(),

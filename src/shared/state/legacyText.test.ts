@@ -1,7 +1,7 @@
 // The texts are those of earlier releases. describeInterruptedRecovery.test.ts covers the recovery steps.
 import { expect, test } from 'vitest'
 import { isBeforeTurn } from './deployTurn.ts'
-import { blamesService, getLinks, getStepMachine, isStepOfService } from './legacyText.ts'
+import { blamesService, getStepMachine, isStepOfService } from './legacyText.ts'
 import type { OperationStep, StepFacts } from './operation.ts'
 
 const step = (title: string, facts?: StepFacts): OperationStep => ({
@@ -35,10 +35,4 @@ test('finds the server of a setup step', () => {
   expect(getStepMachine(step('Join fra-10 as a worker'), names)).toBe('b')
   expect(getStepMachine(step('Create the swarm on fra-1'), names)).toBe('a')
   expect(getStepMachine(step('Create the swarm on fra-1', { machineId: null }), names)).toBeNull()
-})
-
-test('finds the links of a deploy', () => {
-  const text = 'Open http://10.0.0.2:8080 (node2)'
-  expect(getLinks({ log: [{ at: '', text }] })).toBe(text)
-  expect(getLinks({ log: [], links: 'Visit http://shop.test' })).toBe('Visit http://shop.test')
 })

@@ -1,7 +1,7 @@
-// Reads typed fields, and falls back to the display text of releases that lacked them. Journals, stored rows
-// and an older always-on host still have that wording, so never update it here.
+// Reads typed fields, and falls back to the display text of releases that lacked them. Journals and stored rows
+// still have that wording, so never update it here.
 import type { StackRevision } from '../model/swarm/stack.ts'
-import type { Operation, OperationStep, StepFacts } from './operation.ts'
+import type { OperationStep, StepFacts } from './operation.ts'
 import type { Problem } from './problem.ts'
 
 const OUTSIDE_SWARM = /^(?:Docker is running outside the swarm;|Its engine runs in no swarm yet,)/
@@ -28,9 +28,6 @@ export function getStepMachine({ facts, title }: OperationStep, names: ReadonlyM
   if (facts?.machineId !== undefined) return facts.machineId
   return [...names].find(([, name]) => `${title} `.includes(` ${name} `))?.[0] ?? null
 }
-
-export const getLinks = ({ links, log }: Pick<Operation, 'links' | 'log'>): string | undefined =>
-  links ?? /^Open http.*/.exec(log.at(-1)?.text ?? '')?.[0]
 
 /** Whether an unfinished deploy is known to have created the service. */
 export function wasCreated(

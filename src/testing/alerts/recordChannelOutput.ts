@@ -9,6 +9,8 @@ import type { Alert } from '../../shared/state/alert.ts'
 const ALERT: Alert = {
   id: 1,
   connectionId: 'a',
+  ruleId: 'node',
+  key: 'node n3 nodeDown',
   ruleName: 'Node down',
   severity: 'critical',
   text: 'node3 is down',

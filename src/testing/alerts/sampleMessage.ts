@@ -6,6 +6,8 @@ export function sampleMessage(texts = ['w1 is down'], maxLength?: number, page =
   const alert: Omit<Alert, 'text'> = {
     id: 1,
     connectionId: 'a',
+    ruleId: 'node',
+    key: 'node w1 nodeDown',
     ruleName: 'Node down',
     severity: 'critical',
     because: null,

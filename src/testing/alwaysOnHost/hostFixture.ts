@@ -85,6 +85,13 @@ export async function openInstance(deps: Partial<AppDeps> = {}) {
   }
 }
 
+/** Makes a running instance report another version. Returns a function that undoes this. */
+export async function reportVersion({ app, client }: Instance, version: string): Promise<() => void> {
+  const info = { ...(await client.app.info()), version }
+  const spy = vi.spyOn(app.handlers.app, 'info').mockResolvedValue(info)
+  return () => spy.mockRestore()
+}
+
 export interface FakeLink {
   /** While this is set, requests and new connections fail. */
   error: AppError | null

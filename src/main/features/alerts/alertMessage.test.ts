@@ -14,7 +14,16 @@ import { stub } from '../../../testing/stub.ts'
 
 function format(details: AlertDetails) {
   const since = new Date().toISOString()
-  const alert = { ...details, id: 1, connectionId: 'a', since, endedAt: null, mutedUntil: null }
+  const alert = {
+    ...details,
+    id: 1,
+    connectionId: 'a',
+    ruleId: '',
+    key: '',
+    since,
+    endedAt: null,
+    mutedUntil: null,
+  }
   return buildMessage('firing', [{ alert }], { cluster: { id: 'a', name: 'Production' }, page: '' })
 }
 

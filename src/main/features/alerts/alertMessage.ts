@@ -117,7 +117,7 @@ const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotificati
 /** Leaves out the services that a node's alert accounts for, as Overview does. */
 function listCauses(notifications: readonly AlertNotification[]): AlertNotification[] {
   const affected = new Set(notifications.flatMap(({ alert }) => alert.impact?.serviceIds ?? []))
-  return notifications.filter(({ alert: { key = '' } }) => {
+  return notifications.filter(({ alert: { key } }) => {
     const { objectId, kind } = parseAlertKey(key)
     return !affected.has(objectId) || !(isTaskProblem({ kind }) || kind === 'siteDown')
   })

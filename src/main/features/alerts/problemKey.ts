@@ -28,7 +28,7 @@ const USAGE_FINDINGS: Readonly<Record<string, string>> = {
 }
 
 export function getProblemKey(
-  { connectionId, key = '' }: Pick<Alert, 'connectionId' | 'key'>,
+  { connectionId, key }: Pick<Alert, 'connectionId' | 'key'>,
   rules: readonly AlertRule[],
 ): string {
   const { ruleId, subject } = parseAlertKey(key)

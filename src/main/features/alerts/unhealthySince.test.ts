@@ -29,6 +29,8 @@ const alert = (since: string): { alert: Alert; told: {} } => ({
   alert: {
     id: 1,
     connectionId: 'c1',
+    ruleId: '',
+    key: '',
     ruleName: '',
     severity: 'degraded',
     text: '',

@@ -108,9 +108,7 @@ export class Moves {
         throw new AppError('engine.conflict', `An earlier move is not finished. ${unresolved}.`, {
           hint: 'The earlier move will finish automatically when the host responds. Try again after that.',
         })
-      // Require the same Swarmdeck version on the always-on host, because a different version could lose part
-      // of the rules' state during the move.
-      const host = await this.#connection.use((remote) => this.#connection.requireSameVersion(remote))
+      const host = await this.#connection.use(async (remote) => remote)
       const options = { heartbeat: action.heartbeat, operationId: () => operationId, signal }
       return prepareMove(connection, host, deps, options)
     }

@@ -8,6 +8,7 @@ import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { RecentRefusal } from '../../core/hosts/recentRefusal.ts'
 import type { Core } from '../../core/core.ts'
+import { isNewerVersion } from '../../core/images/newestVersion.ts'
 import { createShutdownError } from '../../core/jobs/runningWork.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { fillMissingSecrets, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
@@ -68,8 +69,17 @@ export class HostConnection {
 
   /**
    * Runs `task` against the always-on host. If the open connection is broken, reconnects and retries once.
+   * @throws AppError `host.otherVersion`, see `assertSameVersion`
    */
-  async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
+  use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
+    return this.useAnyVersion(async (remote) => {
+      this.assertSameVersion(remote.name, (await readStatus(remote)).version)
+      return task(remote)
+    })
+  }
+
+  /** Like `use`, for a task that only reads what every release reports. */
+  async useAnyVersion<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
       if (this.#isDisposed) throw createShutdownError()
       // The always-on host may have been changed or removed since the first attempt.
@@ -98,14 +108,15 @@ export class HostConnection {
     }
   }
 
-  /** Throws AppError `host.otherVersion` if the host runs a different Swarmdeck version than this computer. */
-  async requireSameVersion(remote: RemoteHost): Promise<RemoteHost> {
-    const { version } = await readStatus(remote)
+  /** Another version could drop fields of a rule or reject a request, so no rule or setting is exchanged with it. */
+  assertSameVersion(name: string, version: string): void {
     const localVersion = this.#core.deps.version
-    if (version === localVersion) return remote
+    if (version === localVersion) return
+    const isNewer = isNewerVersion(version, localVersion)
     throw new AppError(
       'host.otherVersion',
-      `${remote.name} runs Swarmdeck ${version}, but this computer runs ${localVersion}.`,
+      `${name} runs Swarmdeck ${version}, but this computer runs ${localVersion}. Update ${isNewer ? 'this computer’s Swarmdeck' : 'the host'}.`,
+      { hint: `Until then, ${name} keeps running its rules, backups and alerts.` },
     )
   }
 

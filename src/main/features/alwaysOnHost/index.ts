@@ -22,7 +22,7 @@ import { HostConnection, readStatus } from './hostConnection.ts'
 import type { MoveDeps } from './moveCluster.ts'
 import { planMoves } from './movePlan.ts'
 import { clusterImportHandlers } from './clusterImportHandlers.ts'
-import { DowntimeWatch, HostWatch } from './outageWatchers.ts'
+import { DowntimeWatch, HostWatch, isReachable } from './outageWatchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { isNewerVersion } from '../../core/images/newestVersion.ts'
@@ -162,7 +162,7 @@ export function createAlwaysOnFeature(
     const savedSecrets = listSavedHops(store.secrets.forEndpoint(owners.alwaysOn, endpoint))
     const host = { name, endpoint, savedSecrets, address: openHost(endpoint, { hops: [] }).address }
     try {
-      const running = await hostConnection.use(readStatus)
+      const running = await hostConnection.useAnyVersion(readStatus)
       const isOutdated =
         deps.build !== undefined &&
         running.build !== deps.build.id &&
@@ -200,12 +200,9 @@ export function createAlwaysOnFeature(
       return describeHost()
     },
     detach: () => hostConnection.detach(),
-    open: () => hostConnection.use(async ({ uiUrl }) => openInBrowser(uiUrl)),
+    open: () => hostConnection.useAnyVersion(async ({ uiUrl }) => openInBrowser(uiUrl)),
     plan: (_, { signal }) =>
-      hostConnection.use(async (host) => {
-        const remote = withDeadline(await hostConnection.requireSameVersion(host), PLAN_TIMEOUT_MS, signal)
-        return planMoves(remote, getMoveDeps())
-      }),
+      hostConnection.use((host) => planMoves(withDeadline(host, PLAN_TIMEOUT_MS, signal), getMoveDeps())),
   }
 
   /** Checks the always-on host. If it responds, resumes one interrupted cluster move. */
@@ -299,7 +296,7 @@ export function createAlwaysOnFeature(
         configured && {
           name: configured.name,
           here: false,
-          ...(status && { reachable: status.error === null }),
+          ...(status && { reachable: isReachable(status) }),
         }
       )
     },

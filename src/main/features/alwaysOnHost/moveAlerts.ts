@@ -3,7 +3,6 @@
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { AppError } from '../../../shared/errors.ts'
 import type { AlertRule, ChannelDraft, QuietHours } from '../../../shared/state/alert.ts'
 import { needsThisComputer, type ChannelEndpoint } from '../../../shared/state/channelEndpoint.ts'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
@@ -46,15 +45,10 @@ export const withTimeZone = (quiet: QuietHours): QuietHours => ({
   timeZone: quiet.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
 })
 
-export async function addChannelToHost(draft: ChannelDraft, { client, name }: RemoteHost): Promise<void> {
-  const quiet = draft.quiet && withTimeZone(draft.quiet)
-  await client.alerts.addChannel({ ...withoutLocalLink(draft), quiet }).catch((error: unknown) => {
-    // Builds with the same version number can know different kinds.
-    if (!(error instanceof AppError) || error.field !== 'kind') throw error
-    throw new AppError(
-      'host.otherVersion',
-      `${name} runs an older build of Swarmdeck, which cannot send to the channel “${draft.name}”.`,
-    )
+export async function addChannelToHost(draft: ChannelDraft, { client }: RemoteHost): Promise<void> {
+  await client.alerts.addChannel({
+    ...withoutLocalLink(draft),
+    quiet: draft.quiet && withTimeZone(draft.quiet),
   })
 }
 
@@ -99,8 +93,6 @@ export async function planAlerts(
   const keptAlertRules: string[] = []
   const rules = local.rules.flatMap((rule): AlertRule[] => {
     const existing = remote.rules.find(({ id }) => id === rule.id)
-    // An older build with the same version number would reject this rule. It adds the rule when it is updated.
-    if (existing === undefined && rule.id === 'monitoring') return []
     if (existing === undefined)
       return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
     // A move never turns off a rule on the host, where it may trigger automation.

@@ -8,7 +8,7 @@ import { pluralize } from '../../core/actions/previewText.ts'
 import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '../../core/jobs/retryPolicy.ts'
 import type { SelfCheck } from '../alerts/index.ts'
 import { storedDocument } from '../../core/store/database.ts'
-import { readStatus, type HostConnection } from './hostConnection.ts'
+import type { HostConnection } from './hostConnection.ts'
 
 const CHECK_INTERVAL_MS = 30_000
 
@@ -16,6 +16,10 @@ interface HostStatus {
   readonly name: string
   readonly error: AppErrorData | null
 }
+
+/** A host that runs another version is not down. */
+export const isReachable = ({ error }: HostStatus): boolean =>
+  error === null || error.code === 'host.otherVersion'
 
 export class HostWatch {
   readonly #connection: Pick<HostConnection, 'use' | 'chosen'>
@@ -58,10 +62,9 @@ export class HostWatch {
     const name = this.#connection.chosen()?.name
     if (name === undefined) return true
     const pending = (this.#pending = {})
-    const error = await this.#connection.use(readStatus).then(
-      () => null,
-      (thrown: unknown) => asAppError(thrown, name).toData(),
-    )
+    const error = await this.#connection
+      .use(async () => null)
+      .catch((thrown: unknown) => asAppError(thrown, name).toData())
     if (this.#pending !== pending) return false
     this.#pending = null
     this.#status = { name, error }
@@ -73,7 +76,7 @@ export class HostWatch {
     const status = this.status()
     if (status === null) return 'unknown'
     const { name, error } = status
-    if (error === null) return 'ok'
+    if (error === null || isReachable(status)) return 'ok'
     return {
       severity: 'critical',
       text: `The always-on host ${name} is unreachable`,

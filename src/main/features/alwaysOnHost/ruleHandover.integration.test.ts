@@ -9,6 +9,7 @@ import {
   fakePolling,
   lostConnection,
   openInstance,
+  reportVersion,
   waitForEnd,
   type Instance,
 } from '../../../testing/alwaysOnHost/hostFixture.ts'
@@ -250,6 +251,29 @@ describe('an unresolved move', () => {
     const [here, there] = await state()
     for (const name of ['A', 'B'])
       expect([here.rules[name], there.rules[name]].filter((on) => on !== undefined)).toEqual([true])
+  })
+
+  it('waits for the update of an older host, and reports that instead of an outage', async () => {
+    const { desktop, host, link, connectionId, at, move, state, moveAlerts } = await setUp()
+    at('alwaysOn.takeRule before 1', () => (link.error = lostConnection))
+    await move()
+    const update = await reportVersion(host, '0.4.0')
+    link.error = null
+    await advance(200)
+    expect(await moveAlerts()).toMatchObject([{ because: expect.stringContaining('Update the host.') }])
+    const alerts = await firstOf(desktop.client.alerts.watch({ connectionId }))
+    expect(alerts.map(({ ruleId }) => ruleId)).not.toContain('host')
+    expect((await desktop.client.app.background()).alwaysOn).toMatchObject({ reachable: true })
+    const { id } = await desktop.client.actions.run({
+      connectionId,
+      action: { kind: 'alwaysOn.move', resume: true },
+    })
+    expect(await waitForEnd(desktop.client, id)).toMatchObject({ error: { code: 'host.otherVersion' } })
+    expect((await state())[1]).toEqual(NOTHING)
+
+    update()
+    await recover(desktop)
+    expect(await state()).toEqual(MOVED)
   })
 
   it('is abandoned by Forget host, which turns the rules on again', async () => {

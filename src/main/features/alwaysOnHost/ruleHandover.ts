@@ -150,7 +150,7 @@ export class Handovers {
   /**
    * Returns the IDs of the clusters whose interrupted rule transfer can be resumed now. Call this after each
    * check of the always-on host. Do not call it during a transfer.
-   * @param error why the host is unreachable, or null if it responded
+   * @param error why the host cannot be used, or null
    */
   review(error: string | null): string[] {
     const { journal, rules, link } = this.#deps
@@ -215,7 +215,7 @@ export class Handovers {
         target: host,
         text: `The move to ${host} is not finished`,
         because: `${error} The rules are turned off on this computer, and may not be running on ${host}.`,
-        remedy: `The move will finish automatically when ${host} responds. If ${host} is permanently offline, choose “Forget host…” in Settings.`,
+        remedy: `The move will finish automatically when ${host} responds and runs the same version. If ${host} is permanently offline, choose “Forget host…” in Settings.`,
       },
     ]
   }

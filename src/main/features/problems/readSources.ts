@@ -57,7 +57,7 @@ export function readSources(deps: SourceDeps, connectionId: string, viewer: View
     const { kind } = parseAlertKey(key)
     return snapshot.connection.state === 'ok' && (isTaskProblem({ kind }) || kind === 'outOfMemory')
   }
-  const isCurrent = ({ key = '', ruleId }: Alert): boolean =>
+  const isCurrent = ({ key, ruleId }: Alert): boolean =>
     !firingRules.some(({ id }) => id === ruleId) ||
     current.has(key) ||
     (observe(key) === 'unknown' && !isReplaced(key))

@@ -10,6 +10,8 @@ import { AlertsPage } from './AlertsPage.tsx'
 const alert: Alert = {
   id: 7,
   connectionId: 'c1',
+  ruleId: 'node',
+  key: 'node n3 nodeDown',
   ruleName: 'Node down',
   severity: 'critical',
   text: 'node3 is down',

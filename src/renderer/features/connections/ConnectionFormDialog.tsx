@@ -93,10 +93,6 @@ export function ConnectionFormDialog({ connection, discovered = null, onClose }:
         setWaitMessage(waiting)
       }
       return null
-    } catch (error) {
-      // An always-on host may run an older release.
-      if (errorData(error).code !== 'rpc.unknownMethod') throw error
-      return await client.connections.test(draft, { signal })
     } finally {
       setWaitMessage(null)
     }

@@ -18,9 +18,10 @@ it('clicking a failed operation shows its error', async () => {
 })
 
 it('shows the URL of a finished deployment in the collapsed tray and in the log', async () => {
-  const log = [{ at: endedAt, text: 'Open http://10.0.0.2:8080 (node2)' }]
+  const links = 'Open http://10.0.0.2:8080 (node2)'
+  const log = [{ at: endedAt, text: links }]
   renderCluster(<OperationsTray connectionId="c1" />).emitOperation(
-    operation({ title: 'Deploying shop', state: 'converged', endedAt, log }),
+    operation({ title: 'Deploying shop', state: 'converged', endedAt, log, links }),
   )
   expect(await screen.findByRole('link', { name: 'Open 10.0.0.2:8080' })).toHaveAttribute(
     'href',

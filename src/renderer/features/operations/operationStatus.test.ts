@@ -36,9 +36,9 @@ test('shows a successful operation only briefly', () => {
 test('shows the latest operation for longer if it can be undone or has a URL', () => {
   const ended = { state: 'converged', endedAt: ago(60) } as const
   const undo = { kind: 'service.restart', service: 'web' } as const
-  const log = [{ at: ago(60), text: 'Open http://10.0.0.2:8080 (node2)' }]
+  const links = 'Open http://10.0.0.2:8080 (node2)'
   expect(ids([operation('undo', { ...ended, undo })])).toEqual(['undo'])
-  expect(ids([operation('open', { ...ended, log })])).toEqual(['open'])
+  expect(ids([operation('open', { ...ended, links })])).toEqual(['open'])
   const later = operation('later', { ...ended, endedAt: ago(30) })
   expect(ids([operation('undo', { ...ended, undo }), later])).toEqual([])
   expect(ids([operation('undo', { ...ended, undo, endedAt: ago(180) })])).toEqual([])

@@ -1,7 +1,6 @@
 // Status icons and labels for operations, and the rules for which operations the tray shows.
 import { wasInterrupted, type Operation, type OperationState } from '../../../shared/state/operation.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
-import { getLinks } from '../../../shared/state/legacyText.ts'
 
 export const operationStatuses: Readonly<Record<OperationState, LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
@@ -33,7 +32,7 @@ const RESULT_VISIBLE_MS = 12_000
 const ACTIONABLE_VISIBLE_MS = 120_000
 
 export const getDeployedUrl = (operation: Pick<Operation, 'state' | 'log' | 'links'>): string | null =>
-  operation.state === 'converged' ? (/https?:\/\/[^\s,]+/.exec(getLinks(operation) ?? '')?.[0] ?? null) : null
+  operation.state === 'converged' ? (/https?:\/\/[^\s,]+/.exec(operation.links ?? '')?.[0] ?? null) : null
 
 /** Whether the tray points to the operation until the user clears it. */
 export const needsAttention = (operation: Pick<Operation, 'state' | 'error' | 'supersededBy'>): boolean =>

@@ -13,7 +13,6 @@ import { formatSource } from '../apps/appDisplay.ts'
 import { openWebhook, useWebhookDisabledReason } from '../apps/previewEnvironments/WebhookDialog.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
-import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
@@ -125,18 +124,6 @@ export function GitAutoDeployControls({
         </Button>
       )}
     </>
-  )
-}
-
-/** The host's version is unknown here, so it may also be newer. */
-export function OutdatedHostNotice({ connectionId }: { readonly connectionId: string }) {
-  const { state, name } = useClusterHost(connectionId)
-  if (state !== 'outdated') return null
-  return (
-    <AttentionNotice tone="warn" title={`${name} runs another version of Swarmdeck`}>
-      Version 0.2 and older cannot auto-deploy a Compose project.{' '}
-      <Link to={address.settings}>Update {name}</Link> first.
-    </AttentionNotice>
   )
 }
 

@@ -2,7 +2,12 @@ import { beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import type { Client } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import { fakeHost, openInstance, waitForEnd } from '../../../../testing/alwaysOnHost/hostFixture.ts'
+import {
+  fakeHost,
+  openInstance,
+  reportVersion,
+  waitForEnd,
+} from '../../../../testing/alwaysOnHost/hostFixture.ts'
 import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import * as configs from '../../../core/docker/api/internalConfigs.ts'
@@ -118,15 +123,13 @@ function connectTo(client: Client): void {
   })
 }
 
-it('warns about an older build, and stops it after a restart, once the cluster is connected', async () => {
+it('warns about an older version, and stops it after a restart, once the cluster is connected', async () => {
   const { window, laptop, host, connectionId, remoteId, cut, restore, waitForState } = await open()
-  vi.spyOn(host.app.handlers.alwaysOn, 'planForget').mockRejectedValue(
-    new AppError('rpc.unknownMethod', 'Unknown.'),
-  )
-  await restore()
+  await reportVersion(host, '0.1.0')
+  await restore('outdated')
   await cut()
   await window.connections.disconnect({ id: connectionId })
-  expect(JSON.stringify(await window.alwaysOn.planForget())).toMatch(/prod is not connected.*older build/)
+  expect(JSON.stringify(await window.alwaysOn.planForget())).toMatch(/prod is not connected.*another version/)
   expect(await window.alwaysOn.forget()).toEqual({ isPending: true })
   await waitForState('none')
   connectTo(host.client)
@@ -138,6 +141,14 @@ it('warns about an older build, and stops it after a restart, once the cluster i
   await client.connections.connect({ id: connectionId })
   await waitForDisconnect(host.client)
   expect(await listOn(host.client, remoteId)).toEqual([false])
+})
+
+it('stops a running host of an older version at once, and returns its rules', async () => {
+  const { window, host, restore, both } = await open()
+  await reportVersion(host, '0.1.0')
+  await restore('outdated')
+  expect(await window.alwaysOn.forget()).toEqual({ isPending: false })
+  expect(await both()).toEqual({ here: [true], there: [false] })
 })
 
 it('turns the rules off for a second person who forgets the host, but not after a new move', async () => {

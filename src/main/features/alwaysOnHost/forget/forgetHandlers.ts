@@ -106,11 +106,11 @@ export function forgetHandlers(deps: ForgetDeps): Pick<Handlers['alwaysOn'], 'pl
           `Only ${host} has them.`,
         ),
       )
-    if (link.session === null && !link.readsStopOrders)
+    if (link.session === null && link.version !== core.deps.version)
       all.push(
         warn(
-          `If ${host} starts again, it may run the rules too.`,
-          'It has an older build, which this computer can stop only while Swarmdeck is open.',
+          `${host} may keep running its rules, and recent changes to them may not return.`,
+          'It was last seen with another version of Swarmdeck. If it is running, update or uninstall it instead.',
         ),
       )
     return all
@@ -147,7 +147,7 @@ export function forgetHandlers(deps: ForgetDeps): Pick<Handlers['alwaysOn'], 'pl
     forget: async (_, { signal, caller }) => {
       const { name } = hostConnection.require()
       const plans = await planClusters(name, signal)
-      const isRunning = link.session !== null
+      const isRunning = link.session !== null || link.status().state === 'outdated'
       deps.assertIdle()
       // The host is removed last, so that the user can repeat this after a failure.
       handovers.abandonAll()

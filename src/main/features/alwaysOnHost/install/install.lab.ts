@@ -80,7 +80,7 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
   }
 
   async function openHost() {
-    const use = vi.spyOn(HostConnection.prototype, 'use')
+    const use = vi.spyOn(HostConnection.prototype, 'useAnyVersion')
     await client.alwaysOn.get()
     const connection = use.mock.contexts.find((each) => each instanceof HostConnection)!
     use.mockRestore()

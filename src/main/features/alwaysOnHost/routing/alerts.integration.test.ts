@@ -1,7 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { z } from 'zod'
 import type { Client } from '../../../../shared/contract/index.ts'
-import { AppError } from '../../../../shared/errors.ts'
 import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../../shared/state/alert.ts'
 import { firstOf } from '../../../../shared/util/streams.ts'
 import { emailEndpoint } from '../../../../testing/alerts/smtpServer.ts'
@@ -14,7 +12,6 @@ import {
 import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 import { alertStoreOf, raiseAlert } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
 import { Secrets } from '../../../core/store/secrets.ts'
-import { Alerts } from '../../alerts/alerts.ts'
 
 vi.setConfig({ testTimeout: 30_000 })
 
@@ -209,14 +206,6 @@ it('shares an email channel and its password, unless its server is on this compu
   expect(await listChannels(host.client)).toMatchObject([changed])
   expect(await listChannels(laptop.client)).toMatchObject([changed, relay])
   expect(await listChannels(window)).toMatchObject([{ id, host: 'server', isHostOnly: false }, relay])
-})
-
-it('asks for an update if the host does not know the kind of channel', async () => {
-  const { laptop, window } = await openLinkedApps()
-  const { error } = z.discriminatedUnion('kind', [z.object({ kind: z.literal('webhook') })]).safeParse(email)
-  vi.spyOn(Alerts.prototype, 'addChannel').mockRejectedValueOnce(AppError.fromZod(error!))
-  await expect(window.alerts.addChannel(email)).rejects.toThrow('server runs an older build')
-  expect(await listChannels(laptop.client)).toEqual([])
 })
 
 it('lists a moved channel once, even if its credentials are lost right after the move', async () => {

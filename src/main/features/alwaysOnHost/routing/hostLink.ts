@@ -9,7 +9,6 @@ import { asAppError } from '../../../../shared/rpc/dispatch.ts'
 import { abortable } from '../../../../shared/rpc/flowControl.ts'
 import { NO_HOST, type ClusterHost } from '../../../../shared/state/clusterHost.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import { firstOf } from '../../../../shared/util/streams.ts'
 import type { Core } from '../../../core/core.ts'
 import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '../../../core/jobs/retryPolicy.ts'
 import { watchChanges } from '../../../core/jobs/watchChanges.ts'
@@ -29,7 +28,7 @@ const MAX_RETRY_DELAY_MS = 15_000
 const watchedClusters = z.object({
   host: z.string(),
   connections: z.array(z.object({ id: z.string(), swarmId: z.string() })),
-  readsStopOrders: z.boolean().optional(),
+  version: z.string().optional(),
 })
 
 /** One period in which the host responds. */
@@ -115,9 +114,9 @@ export class HostLink {
     return new Set(this.#watched?.connections.map(({ swarmId }) => swarmId)).size
   }
 
-  /** Whether the host's build, as last seen, stops automatically after it was forgotten. */
-  get readsStopOrders(): boolean {
-    return this.#watched?.readsStopOrders === true
+  /** The host's version when it last responded. Undefined if that was before this computer stored versions. */
+  get version(): string | undefined {
+    return this.#watched?.version
   }
 
   remoteId(localId: string): string | null {
@@ -278,7 +277,7 @@ export class HostLink {
   async #runSession(ended: AbortController, stop: AbortSignal): Promise<never> {
     const signal = AbortSignal.any([ended.signal, stop])
     setMaxListeners(0, signal)
-    const connecting = this.#connection.use(async (host) => {
+    const connecting = this.#connection.useAnyVersion(async (host) => {
       // A timeout in here replaces the connection, which must not happen during a move.
       if (!this.#isBusy()) await readStatus(host)
       return host
@@ -290,13 +289,10 @@ export class HostLink {
         () => undefined,
         (error: unknown) => ended.abort(error),
       )
-    // Exactly the builds that have this method read stop orders.
-    const readsStopOrders = await bounded.client.alwaysOn.planForget().then(
-      () => true,
-      (error: unknown) => !(error instanceof AppError && error.code === 'rpc.unknownMethod'),
-    )
-    this.#remember(await bounded.client.connections.list(), readsStopOrders)
-    await this.#requireCompatible(bounded)
+    const { version } = await readStatus(bounded)
+    // The clusters of an outdated host must be known too, or their new rules would be created here.
+    this.#remember(await bounded.client.connections.list(), version)
+    this.#connection.assertSameVersion(remote.name, version)
     const session = { remote, signal, ping }
     const timer = setInterval(() => void ping(), PING_INTERVAL_MS).unref()
     try {
@@ -319,26 +315,17 @@ export class HostLink {
     throw new AppError('rpc.disconnected', `Swarmdeck on ${remote.name} has stopped.`)
   }
 
-  async #requireCompatible(remote: RemoteHost): Promise<void> {
-    await this.#connection.requireSameVersion(remote)
-    // Early builds have the same version number, but lack this method.
-    await firstOf(remote.client.alwaysOn.status({})).catch((error: unknown) => {
-      if (!(error instanceof AppError) || error.code !== 'rpc.unknownMethod') throw error
-      throw new AppError('host.otherVersion', `${remote.name} runs an older build of Swarmdeck.`)
-    })
-  }
-
   /** Returns whether the host's clusters have changed. */
   #remember(
     all: ReadonlyArray<{ id: string; swarmId?: string | undefined }>,
-    readsStopOrders = this.readsStopOrders,
+    version = this.version,
   ): boolean {
     const connections = all.flatMap(({ id, swarmId }) => {
       // The host forgets the swarm ID while a connection is being edited.
       const known = swarmId ?? this.#watched?.connections.find((each) => each.id === id)?.swarmId
       return known === undefined ? [] : { id, swarmId: known }
     })
-    const watched = { host: this.#name ?? '', connections, readsStopOrders }
+    const watched = { host: this.#name ?? '', connections, version }
     if (isDeepStrictEqual(watched, this.#watched)) return false
     this.#document.write((this.#watched = watched))
     return true

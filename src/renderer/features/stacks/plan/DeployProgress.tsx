@@ -36,7 +36,6 @@ import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
 import { Evidence } from '../../../ui/notice/Evidence.tsx'
-import { getLinks } from '../../../../shared/state/legacyText.ts'
 import { useStopOperation } from '../../operations/useStopOperation.ts'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
@@ -70,7 +69,7 @@ export function DeployProgress(props: DeployProgressProps) {
   }
   const { status, word } = operationStatus(operation)
   const detail = operation.error?.message.includes(operation.detail) ? '' : operation.detail
-  const links = getLinks(operation)
+  const { links } = operation
   return (
     <>
       <div className={classes.outcome} role="status" data-state={operation.state}>

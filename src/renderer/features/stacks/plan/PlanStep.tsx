@@ -28,6 +28,7 @@ import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { Details } from '../../../ui/dialog/Details.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import { HostNotice } from '../../../ui/notice/HostNotice.tsx'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
 import { Page } from '../../../ui/page/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
@@ -35,12 +36,7 @@ import { formatPlural } from '../../../ui/format.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
-import {
-  AutoDeployCheckbox,
-  isWatchable,
-  OutdatedHostNotice,
-  useGitAutoDeploy,
-} from '../GitAutoDeployControls.tsx'
+import { AutoDeployCheckbox, isWatchable, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import { withoutOriginalPlace } from '../withoutOriginalPlace.ts'
 import classes from './Plan.module.css'
@@ -244,8 +240,8 @@ export function PlanStep(props: PlanStepProps) {
             />
           )}
           {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
-          {(shouldAutoDeploy || autoDeploy.rule?.on) && record !== null && (
-            <OutdatedHostNotice connectionId={connectionId} />
+          {(shouldAutoDeploy || autoDeploy.rule?.on) && (
+            <HostNotice subject="rules" connectionId={connectionId} />
           )}
           <Details>
             {isStorageSettled && storage}

@@ -114,7 +114,7 @@ it.each([
   await findSummary()
   fireEvent.click(screen.getByRole('checkbox', { name: 'Auto-deploy this branch' }))
   await act(() => new Promise((resolve) => setTimeout(resolve, 50)))
-  expect(screen.queryAllByText(/cannot auto-deploy a Compose project/)).toHaveLength(count)
+  expect(screen.queryAllByText(/node1 runs another version/)).toHaveLength(count)
 })
 
 it('offers to update a database that keeps its image', async () => {

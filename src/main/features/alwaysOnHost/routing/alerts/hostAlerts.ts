@@ -99,10 +99,10 @@ export class HostAlerts {
     return (alerts[this.#link.remoteId(connectionId) ?? ''] ?? []).map((each) => ({
       ...each,
       id: -each.id,
-      key: localKeys.get(each.key ?? '') ?? each.key,
+      key: localKeys.get(each.key) ?? each.key,
       connectionId: each.connectionId === NO_CLUSTER ? NO_CLUSTER : connectionId,
       host: host ?? undefined,
-      isHostFailure: failureRules.has(each.ruleId ?? ''),
+      isHostFailure: failureRules.has(each.ruleId),
     }))
   }
 

@@ -75,7 +75,7 @@ function describeOutage(host: ClusterHost): Problem[] {
       text: `The always-on host ${outage}`,
       because: host.reason,
       remedy: isOutdated
-        ? 'Its alerts are not shown here until both run the same version.'
+        ? 'It keeps running its rules and backups. Its alerts are not shown here until both run the same version.'
         : 'Its rules, backups and alerts may have stopped.',
       link: null,
       mutedUntil: null,
