@@ -108,6 +108,13 @@ test('takes the fingerprint from the output of ssh-keygen, unless that lists sev
   expect(() => parseOptions('status', ['--host-key', line + line])).toThrow('--host-key')
 })
 
+test('reports a missing backup only for a saved cluster, whose backups it knows', async () => {
+  write('data.yml', 'services: { files: { image: nginx, volumes: ["site:/srv"] } }\nvolumes: { site: {} }')
+  expect(await run('deploy -c data.yml unsaved')).toMatchObject({ code: 0 })
+  expect((await run('status --cluster prod --data data')).out).toContain('no data backup for unsaved_files')
+  expect((await run('status')).out).not.toContain('backup')
+})
+
 test('changes nothing if the user declines', async () => {
   expect(await run('deploy -c web.yml declined', { confirm: async () => false })).toMatchObject({
     code: 1,

@@ -46,8 +46,10 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const sites = stack === '' ? [] : await client.sites.check({ connectionId, stack }, call)
   const unready = sites.filter(({ status }) => status !== 'ok')
   const reasons = [...cluster.reasons.filter(isRelevant), ...files, ...unready.filter(isBroken).map(toReason)]
+  // Without a saved cluster, the command cannot see any backup.
+  const isKnown = ({ kind }: HealthReason) => kind !== 'notBackedUp' || session.options.cluster !== undefined
   const ongoing = [
-    ...cluster.ongoing.filter(isRelevant),
+    ...cluster.ongoing.filter(isRelevant).filter(isKnown),
     ...unready.filter((each) => !isBroken(each)).map(toReason),
   ]
   const worst = reasons.find(({ severity }) => severity === 'critical') ?? reasons[0]
