@@ -99,6 +99,7 @@ export async function deployInTurn(
   // Keep a step pending. Otherwise, `deploy --detach` would assume that Docker has accepted every change.
   const title = `${action.kind === 'stack.remove' ? 'Remove' : 'Deploy'} ${stack}`
   const upcoming = { title, state: 'waiting', detail: '' } as const
+  const notStarted = { title, state: 'skipped', detail: 'Not started' } as const
   const log = createDeployLog()
 
   async function* run(steps: StepTools, stop: AbortSignal): AsyncGenerator<StepStatus> {
@@ -114,7 +115,9 @@ export async function deployInTurn(
           waited = [...earlier, ...status.steps]
           if (status.state === 'converged') break
           log.add(status.log)
-          yield { ...status, steps: [...waited, upcoming], undo: getDeploy()?.undo ?? null }
+          const hasEnded = status.state !== 'running' || waited.some(({ state }) => state === 'failed')
+          const last = hasEnded ? notStarted : upcoming
+          yield { ...status, steps: [...waited, last], undo: getDeploy()?.undo ?? null }
           if (status.state !== 'running') return
         }
       } catch (error) {

@@ -366,6 +366,7 @@ test.each([true, false])(
         ? { state: 'converged', undo: { kind: 'stack.restore' } }
         : { state: 'failed', error: { details: { planChanged: true, notStarted: true } } },
     )
+    expect(second.steps.map(({ state }) => state)).not.toContain('waiting')
     expect((await readWeb()).Image).toContain(unreviewed ? 'web:2.0' : 'web:1.0')
     await bob.app.close()
     expect(await list('lock-')).toEqual([])
