@@ -1,7 +1,7 @@
 // Compares the files, profiles and env files of `up` with those of the last deploy. A forgotten `-f` would deploy
 // development settings to production.
 import { isAbsolute, posix, relative, resolve } from 'node:path'
-import { findDefaultFiles } from '../../main/features/stacks/index.ts'
+import { findDefaultFiles } from '../../shared/compose/defaultFiles.ts'
 import {
   ENV_FILES_CHOICE,
   FILES_FOLDER_CHOICE,

@@ -5,7 +5,8 @@ import { dotEnvOf, variablesOf } from '../../main/core/compose/load/loadFiles.ts
 import { ProjectFiles } from '../../main/core/compose/resolve/projectReader.ts'
 import { findProjectName } from '../../main/core/compose/resolve/resolveProject.ts'
 import { isInsideFolder, relativePosixPath } from '../../main/core/platform/paths.ts'
-import { findDefaultFiles, readComposeFiles, stackFileOf } from '../../main/features/stacks/index.ts'
+import { readComposeFiles, stackFileOf } from '../../main/features/stacks/index.ts'
+import { findDefaultFiles } from '../../shared/compose/defaultFiles.ts'
 import {
   ENV_FILES_CHOICE,
   FILES_FOLDER_CHOICE,

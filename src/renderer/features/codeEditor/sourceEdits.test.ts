@@ -45,6 +45,13 @@ describe('selected files', () => {
     })
     expect(() => findComposeFiles(['README.md'])).toThrow('None of the selected files')
   })
+  it.each(['compose.override.yml', 'docker-compose.override.yaml'])(
+    'include %s next to compose.yaml, as Compose does',
+    (override) => {
+      const { compose } = findComposeFiles(['compose.yaml', override, 'docs/compose.override.yml'])
+      expect(compose).toEqual(['compose.yaml', override])
+    },
+  )
   it('are read as text, or as base64 if binary', async () => {
     const [text, bytes, utf16] = await readFiles([
       { path: 'a', file: new File(['über'], 'a') },

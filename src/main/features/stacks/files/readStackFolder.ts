@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { listRegularFiles } from '../../../core/platform/listRegularFiles.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { COMPOSE_NAMES, findDefaultFiles } from '../../../../shared/compose/defaultFiles.ts'
 import { OVERRIDE_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { expandPath, relativePosixPath } from '../../../core/platform/paths.ts'
@@ -14,22 +15,7 @@ import { readCheckout } from './readCheckout.ts'
 import { readReferencedFiles, yamlExtension } from './readReferencedFiles.ts'
 import { invalidPathError, MAX_FILES, StackFileReader } from './stackFileReader.ts'
 
-const composeNames = [
-  'compose.yaml',
-  'compose.yml',
-  'docker-compose.yml',
-  'docker-compose.yaml',
-  'docker-stack.yaml',
-  'docker-stack.yml',
-  'stack.yaml',
-  'stack.yml',
-]
-const overrideNames = [
-  'compose.override.yml',
-  'compose.override.yaml',
-  'docker-compose.override.yml',
-  'docker-compose.override.yaml',
-]
+const composeNames = [...COMPOSE_NAMES, 'docker-stack.yaml', 'docker-stack.yml', 'stack.yaml', 'stack.yml']
 const MAX_SUGGESTED_FILES = 12
 const COMPOSE_KEY = /^\uFEFF?(?:\{\s*)?["']?(?:services|include)["']?\s*:/m
 
@@ -121,13 +107,6 @@ async function readSource(reader: StackFileReader, compose: string[], env: Stack
 
 const notComposeError = (name: string): AppError =>
   invalidPathError(`${name} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
-
-/** Returns the files that Compose reads in a folder without `-f`, or nothing. */
-export function findDefaultFiles(names: readonly string[], candidates = composeNames.slice(0, 4)): string[] {
-  const main = candidates.find((name) => names.includes(name))
-  const override = main?.includes('compose') ? overrideNames.find((name) => names.includes(name)) : undefined
-  return [main, override].filter((name) => name !== undefined)
-}
 
 /**
  * Returns the first Compose file with a standard name, plus its override file. If no file has a standard

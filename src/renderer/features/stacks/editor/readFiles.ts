@@ -1,4 +1,5 @@
 // Reads the files that the user selects or drops.
+import { COMPOSE_NAMES, findDefaultFiles } from '../../../../shared/compose/defaultFiles.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
@@ -60,13 +61,7 @@ function textOrBytes(path: string, buffer: ArrayBuffer): StackFile {
   }
 }
 
-const standardComposeNames = [
-  'compose.yaml',
-  'compose.yml',
-  'docker-compose.yml',
-  'docker-compose.yaml',
-  'docker-stack.yml',
-]
+const standardComposeNames = [...COMPOSE_NAMES, 'docker-stack.yml']
 
 /**
  * Picks the main Compose file and its override file. Prefers a standard name such as compose.yml, closest to
@@ -84,6 +79,8 @@ export function findComposeFiles(paths: readonly string[]): { root: string; comp
       hint: 'Include the Compose file, such as docker-compose.yml.',
     })
   const root = main.slice(0, main.length - baseName(main).length)
+  const defaults = findDefaultFiles(byDepth.filter((path) => path === root + baseName(path)).map(baseName))
+  if (defaults.length > 0) return { root, compose: defaults }
   const override = main.replace(/(\.ya?ml)$/i, '.override$1')
   return { root, compose: [main, override].filter((path) => byDepth.includes(path)).map(baseName) }
 }
