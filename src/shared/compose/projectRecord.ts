@@ -27,7 +27,7 @@ export const portCheckChoiceId = (service: string): string => `services.${servic
 /** The ID of the choice that is `on` if two tasks of the service may use its volumes during an update. */
 export const overlapChoiceId = (service: string): string => `services.${service}.overlap`
 /** Increase it if the same files are translated differently, so that a merge does not mistake that for an edit. */
-export const TRANSLATOR_VERSION = 3
+export const TRANSLATOR_VERSION = 4
 
 /** A `build` section. Variables are not expanded, because their values may be secret. */
 const projectBuild = z.object({
@@ -144,6 +144,9 @@ export type ProjectRoutes = ProjectRecord['routes']
 
 /** Whether the loader reads env files, empty values and `{{` as Compose does. Older revisions keep their values. */
 export const followsCompose = (record: ProjectRecord | null): boolean => (record?.translator ?? 0) >= 2
+
+/** An older revision keeps the Docker CLI's rules, so that a rollback restores the command that ran. */
+export const splitsLikeCompose = (record: ProjectRecord | null): boolean => (record?.translator ?? 0) >= 4
 
 /** By the file's text. One deploy reads the record in many places, and each read would parse the whole file. */
 const recentRecords = new Map<string, ProjectRecord | null>()

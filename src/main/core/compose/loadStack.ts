@@ -85,7 +85,7 @@ export function loadStack(source: StackSource): LoadResult {
 }
 
 function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | null {
-  const { trees, files, variables, problems, followsCompose } = loaded
+  const { trees, files, variables, problems, followsCompose, splitsLikeCompose } = loaded
   const reader = new ValueReader(problems)
   const context = {
     files,
@@ -94,6 +94,7 @@ function buildComposeFile(loaded: LoadedFiles, version: string): ComposeFile | n
     onPassThrough: (name: string, place: ComposeLocation) => variables.recordUse(name, null, place),
     problems,
     followsCompose,
+    splitsLikeCompose,
   }
   const read = { ...files.read, variables: variables.referenced }
   const laterNames = (index: number, section: string): ReadonlySet<string> =>

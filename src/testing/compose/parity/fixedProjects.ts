@@ -20,6 +20,7 @@ const pair = (first: string, later: string, files = {}, env = {}): ProjectFiles 
 })
 const envFile = (text: string, env = {}): ProjectFiles =>
   single('env_file: app.env', { 'app.env': text }, env)
+const SPELLINGS = '{A: True, B: FALSE, C: Yes, D: "True", E: !!str True, F: 1.0, G: 0x1F}'
 const VOLUMES = 'volumes: {one: {}, two: {}}'
 
 export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
@@ -224,6 +225,35 @@ export const fixedProjects: Readonly<Record<string, ProjectFiles>> = {
     { HTTP_PROXY: 'http://proxy.test', NO_PROXY: 'a.test' },
   ),
   'the command and entrypoint are null': single('command: null, entrypoint: '),
+  'string commands have escapes, comments and substitutions': {
+    files: {
+      'compose.yaml': String.raw`services:
+  web:
+    image: app:1
+    entrypoint: printf "a\nb\tc\qd\\e\"" f\ng 'h\ni' "" j\ k
+    command: 'a #b $$(c "d e") ${'`f g`'} "(;)" h"i j"''k'''
+`,
+    },
+  },
+  'string commands have shell operators': single('entrypoint: a b&&c, command: d 2>&1'),
+  'booleans and numbers have other spellings': {
+    files: {
+      'compose.yaml': web(
+        `build: {context: ., args: ${SPELLINGS}}, environment: ${SPELLINGS}, labels: ${SPELLINGS},
+    deploy: {labels: ${SPELLINGS}}, volumes: ["one:/a"], read_only: True, init: FALSE`,
+        `networks: {default: {labels: ${SPELLINGS}}}\nvolumes: {one: {labels: ${SPELLINGS}}}`,
+      ),
+      Dockerfile: 'FROM scratch\n',
+    },
+  },
+  'a build argument is null': {
+    files: {
+      'compose.yaml': web('build: {args: {A: , B: null, C: ~, D: ""}}'),
+      Dockerfile: 'FROM scratch\n',
+    },
+    env: { A: 'a', B: 'b', D: 'd' },
+  },
+  'sysctls are booleans': single('sysctls: {net.a: True}'),
   'a host has two addresses': single('extra_hosts: {a: [192.0.2.1, "::1"], b: 192.0.2.2}'),
   'addresses are separated by commas': single('extra_hosts: ["a=192.0.2.1,192.0.2.2", "b:::1"]'),
   'a name server is an unset variable': single('dns: "${DNS}"'),

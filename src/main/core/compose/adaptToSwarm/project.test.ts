@@ -417,6 +417,27 @@ it.each([
   expect(result).toMatchObject({ notes, record: { files: compose } })
 })
 
+describe('a string command', () => {
+  it.each([
+    ['migrate && serve', ['migrate'], ['compose.commandOperator']],
+    ['sh -c "migrate && serve"', ['sh', '-c', 'migrate && serve'], []],
+    ['serve --rule=Host(a)', ['serve', '--rule=Host(a)'], []],
+  ])('warns only if a part is ignored: %s', (command, words, codes) => {
+    const { services: loaded, problems } = translate(services(`web: { image: web, command: '${command}' }`))
+    expect(loaded['web']?.command).toEqual(words)
+    expect(problems.map(({ code }) => code)).toEqual(codes)
+  })
+
+  it.each([
+    ['a stack file', ''],
+    ['a revision of version 0.4', 'x-swarmdeck: { origin: folder, translator: "2" }'],
+  ])('follows the Docker CLI in %s', (_, record) => {
+    const text = services(String.raw`web: { image: web, command: 'a "b\nc" && d #e' }`) + record
+    const { file } = loadStack(sourceOf({ 'compose.yml': text }))
+    expect(file?.services[0]?.command).toEqual(['a', 'bnc', '&&', 'd'])
+  })
+})
+
 describe('ports', () => {
   it('are listed if they are left out or lose their address', () => {
     const { notes } = translate(

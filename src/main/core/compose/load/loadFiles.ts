@@ -4,6 +4,7 @@
 import {
   followsCompose,
   readProjectRecord,
+  splitsLikeCompose,
   type ProjectRecord,
   PROJECT_KEY,
   UNBUILT_IMAGE,
@@ -29,6 +30,7 @@ export interface LoadedFiles {
   /** The errors that the translation of a project found. */
   readonly refusals: ProjectRecord['notes']
   readonly followsCompose: boolean
+  readonly splitsLikeCompose: boolean
 }
 
 export function loadFiles(source: StackSource): LoadedFiles {
@@ -61,7 +63,16 @@ export function loadFiles(source: StackSource): LoadedFiles {
   const trees = rawTrees.map((tree) => interpolate(tree, variables, problems))
   if (source.readsDotEnv === false) warnAboutIgnoredDotEnv(source, variables, problems)
   const refusals = record?.notes.filter(({ severity }) => severity === 'error') ?? []
-  return { rawTrees, trees, files, variables, problems, refusals, followsCompose: followsCompose(record) }
+  return {
+    rawTrees,
+    trees,
+    files,
+    variables,
+    problems,
+    refusals,
+    followsCompose: followsCompose(record),
+    splitsLikeCompose: splitsLikeCompose(record),
+  }
 }
 
 const withoutRecord = (tree: MapTree): MapTree => ({

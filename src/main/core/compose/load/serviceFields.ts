@@ -30,13 +30,18 @@ import {
 } from './valueReader.ts'
 import { at, entriesOf, itemsOf, type Tree } from './yamlTree.ts'
 import { mountsOf, serviceNetworksOf, objectReferencesOf, portsOf } from './serviceAttachments.ts'
+import { splitComposeCommand } from './splitComposeCommand.ts'
+
+interface ServiceContext extends EnvironmentContext {
+  readonly splitsLikeCompose: boolean
+}
 
 interface ReadContext {
   readonly tree: Tree | undefined
   readonly path: Path
   readonly parent: Tree
   readonly reader: ValueReader
-  readonly context: EnvironmentContext
+  readonly context: ServiceContext
 }
 
 type Merge<T> = (base: T | undefined, override: T | undefined) => T | undefined
@@ -55,7 +60,7 @@ type FieldRules<T> = { readonly [K in keyof T]-?: FieldRule<NonNullable<T[K]>> }
 
 export function serviceOf(
   reader: ValueReader,
-  context: EnvironmentContext,
+  context: ServiceContext,
   name: string,
   tree: Tree,
 ): ComposeService {
@@ -369,10 +374,20 @@ function mergeNetworks(
   return result
 }
 
-function commandOf({ reader, tree, path }: ReadContext): readonly string[] | undefined {
+function commandOf({ reader, tree, path, context }: ReadContext): readonly string[] | undefined {
   const line = textOf(tree)
   if (line === undefined || tree === undefined) return textsOf(tree)
-  const read = shellWords(line, { asDocker: true })
+  const split = context.splitsLikeCompose ? splitComposeCommand(line) : null
+  if (split?.operator !== undefined)
+    reader.problems.warning(
+      'commandOperator',
+      path,
+      tree.span,
+      `As in Compose, the ${String(path.at(-1))} of ${String(path.at(-2))} ends at the first unquoted “${split.operator}”.`,
+      'To use shell syntax, write sh -c "COMMAND". Otherwise, put the argument in quotes.',
+    )
+  // Compose also rejects unquoted parentheses, which are harmless without a shell.
+  const read = split ?? shellWords(line, { asDocker: true })
   if ('words' in read) return read.words
   reader.problems.error(
     'command',

@@ -203,3 +203,35 @@ test.each([
   expect(conflicts.map(({ key }) => key)).not.toContain('services.web.env_file')
   expect(loadStack(source).file?.services).toMatchObject([{ user: 'app', environment: { TITLE: 'Sports' } }])
 })
+
+test.each([
+  ['takes the new translation if it is unedited', '', 'true'],
+  ['keeps its values without a conflict if it is edited', '    user: app\n', 'True'],
+])('a project of version 0.4 %s', async (_, edit, expected) => {
+  const repository = new TestRepository()
+  onTestFinished(() => repository.remove())
+  const location = { url: repository.url, ref: '', path: '' }
+  const service = (tag: number) =>
+    `services:\n  web:\n    image: web:${tag}\n    environment:\n      DEBUG: True\n`
+  repository.commit('Start', { 'compose.yaml': service(1) })
+  const translate = (each: GitSource): GitSource => ({
+    ...each,
+    ...translateProject(each, { stack: 'shop' }).source,
+  })
+  const released = withText(translate((await readRepository(location, git, signal)).source), (text) =>
+    text.replace('DEBUG: "true"', 'DEBUG: "True"').replace(/translator: "\d+"/, 'translator: "2"'),
+  )
+  const deployed = withText(
+    { ...released, git: { ...released.git, composeDigest: digestComposeFiles(released) } },
+    (text) => text.replace('    environment:', `${edit}$&`),
+  )
+  repository.commit('Change', { 'compose.yaml': service(2) })
+  const options = { stack: 'shop', variables: {}, git, signal, translate, mayDiffer: async () => false }
+
+  const { source, conflicts } = await fetchNewestFiles(deployed, location, options)
+
+  expect(conflicts).toEqual([])
+  expect(loadStack(source).file?.services).toMatchObject([
+    { image: 'web:2', environment: { DEBUG: expected } },
+  ])
+})

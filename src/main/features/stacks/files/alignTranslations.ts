@@ -1,6 +1,6 @@
 // Prepares a project's translated files for a merge, so that what the translation wrote never counts as an edit.
 import { isScalar, isSeq, type YAMLMap } from 'yaml'
-import { PROJECT_KEY, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { followsCompose, PROJECT_KEY, readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { parseComposeRoot } from '../../../../shared/yaml/parseComposeRoot.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf, stableStringify } from '../../../../shared/util/json.ts'
@@ -44,11 +44,9 @@ export function alignTranslations({ ours: deployed, base, theirs }: Sides, compo
   const [deployedRecord, record] = [readProjectRecord(deployed), readProjectRecord(theirs)]
   const unclear = new Map<string, readonly string[]>()
   if (deployedRecord === null || record === null) return { ours: deployed, base, unclear }
-  // Versions 2 and 3 translate a deployed project in the same way, so its edits need no alignment.
-  const isSameTranslator =
-    (deployedRecord.translator === 2 ? 3 : deployedRecord.translator) === record.translator
-  const ours = editComposeFiles(isSameTranslator ? deployed : toOneFile(deployed), (root, path) =>
-    dropOutdatedEnvCopies(root, parse(base ?? theirs, path)),
+  const ours = editComposeFiles(
+    followsCompose(deployedRecord) ? deployed : toOneFile(deployed),
+    (root, path) => dropOutdatedEnvCopies(root, parse(base ?? theirs, path)),
   )
   if (base === null) return { ours, base, unclear }
   const recordRoot = mapIn(parse(theirs, theirs.compose[0] ?? ''), PROJECT_KEY)
@@ -60,16 +58,19 @@ export function alignTranslations({ ours: deployed, base, theirs }: Sides, compo
       const described = recordRoot.items.filter(({ key }) => keyOf(key) !== 'builds')
       own.items = [...described, ...[pairOf(own, 'builds') ?? []].flat()]
     })
-  if (isSameTranslator) return { ours: withRecord(ours), base: withRecord(base), unclear }
-
   const withoutVersions = (source: StackSource) =>
     editComposeFiles(source, (root, path) => dropVersionedNames(root, parse(base, path)))
   const unversioned = withoutVersions(ours)
-  if (digestComposeFiles(withoutVersions(deployed)) === composeDigest) {
+  const isSameTranslator = deployedRecord.translator === record.translator
+  if (!isSameTranslator && digestComposeFiles(withoutVersions(deployed)) === composeDigest) {
     const others = base.files.filter(({ path }) => !ours.compose.includes(path))
     const files = [...others, ...unversioned.files.filter(({ path }) => ours.compose.includes(path))]
     return { ours, base: { ...base, files }, unclear }
   }
+  // Since version 2, translations differ so little that keeping a deployed value is better than a conflict for each edit.
+  if (isSameTranslator || followsCompose(deployedRecord))
+    return { ours: withRecord(ours), base: withRecord(base), unclear }
+
   const alignedBase = editComposeFiles(base, (root, path) => {
     const [mine, earlier, newest] = [unversioned, base, theirs].map((each) =>
       parseComposeRoot(textOf(each, path)),

@@ -1,4 +1,5 @@
 // Replaces `build` with an image, because Swarm cannot build. A project's builds move to its record.
+import { isMap, isSeq } from 'yaml'
 import {
   describeContext,
   UNBUILT_IMAGE,
@@ -7,17 +8,21 @@ import {
 import {
   dropKey,
   hasKey,
+  keyOf,
+  mapIn,
   pairOf,
   plainOf,
   plainScalar,
   setKey,
   textIn,
+  textsOf,
   valueOf,
   type PlainValue,
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
 import { readBuildSecrets } from './buildSecrets.ts'
 import { readStages } from './builtImage.ts'
+import { readAsText } from './values.ts'
 
 type BuildSection = Readonly<Record<string, PlainValue>>
 
@@ -31,10 +36,13 @@ export function buildSectionOf({ node }: RuleContext): BuildSection | null {
   return typeof value === 'string' ? { context: value } : value === null || isList(value) ? {} : value
 }
 
-function listArguments(args: PlainValue = null): readonly PlainValue[] {
-  if (args === null || typeof args === 'string') return []
-  if (isList(args)) return args
-  return Object.entries(args).map(([key, value]) => (typeof value === 'string' ? `${key}=${value}` : key))
+function listArguments({ node }: RuleContext): string[] {
+  const args = valueOf(mapIn(node, 'build'), 'args')
+  if (!isMap(args)) return isSeq(args) ? [...textsOf(args)] : []
+  return args.items.map(({ key, value }) => {
+    const text = readAsText(value)
+    return text === null ? keyOf(key) : `${keyOf(key)}=${text}`
+  })
 }
 
 const isList = (value: PlainValue): value is readonly PlainValue[] => Array.isArray(value)
@@ -52,10 +60,11 @@ const findBuilders = ({ stack }: RuleContext, image: string): RuleContext[] =>
 /** Must run before any `build` or `image` is replaced. As in Compose, a service can use another's built image. */
 export function recordBuild(context: RuleContext): void {
   const { stack, service } = context
-  const section = [context, ...findBuilders(context, imageOf(context))]
-    .map(buildSectionOf)
-    .find((each) => each !== null)
-  if (section === undefined) return
+  const builder = [context, ...findBuilders(context, imageOf(context))].find(({ node }) =>
+    hasKey(node, 'build'),
+  )
+  const section = builder && buildSectionOf(builder)
+  if (!section) return
   const read = (key: string) => (typeof section[key] === 'string' ? section[key] : undefined)
   const build: ProjectBuild = {
     context: (read('context') ?? '.').replace(/^\$(\{PWD\}|PWD\b)/, '.'),
@@ -64,7 +73,7 @@ export function recordBuild(context: RuleContext): void {
     target: read('target'),
     pull: read('pull'),
     noCache: read('no_cache'),
-    args: listArguments(section['args']).filter((each) => typeof each === 'string'),
+    args: listArguments(builder),
     secrets: readBuildSecrets(context, section['secrets']),
   }
   stack.builds.set(service ?? '', build)

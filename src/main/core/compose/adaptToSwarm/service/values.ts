@@ -14,11 +14,12 @@ import {
   textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { resolvePlain } from '../../load/scalars.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 
 export function adaptValues(context: RuleContext): void {
   const { node } = context
-  for (const path of ['environment', 'labels', 'deploy.labels']) quoteBooleans(context, path)
+  for (const path of ['environment', 'labels', 'deploy.labels', 'sysctls']) quoteBooleans(context, path)
   for (const key of ['command', 'entrypoint'])
     if (isPlain(valueOf(node, key), /^(|~|null|Null|NULL)$/) || plainOf(valueOf(node, key)) === null)
       dropKey(node, key)
@@ -56,6 +57,14 @@ export function unquoteValues(node: unknown, path: readonly string[] = []): void
 const isPlain = (value: unknown, pattern: RegExp): boolean =>
   isScalar(value) && value.type === 'PLAIN' && pattern.test(textOf(value) ?? '')
 
+/** Returns a scalar as Compose converts it to a string, such as `true` for an unquoted `True`. Null if it has no value. */
+export function readAsText(value: unknown): string | null {
+  const text = textOf(value)
+  if (text === null || !isScalar(value) || value.type !== 'PLAIN' || value.tag?.endsWith(':str')) return text
+  const { type, shown } = resolvePlain(text)
+  return type === 'nothing' ? null : shown
+}
+
 /** YAML parses `DEBUG: true` as a boolean, but stack files require a string. */
 export function quoteBooleans(context: RuleContext, path: string): void {
   const pairs = mapIn(context.node, ...path.split('.'))?.items ?? []
@@ -69,7 +78,7 @@ export function quoteBooleans(context: RuleContext, path: string): void {
     reason: 'Stack files accept only strings and numbers here.',
     switchable: false,
   })
-  for (const pair of booleans) pair.value = quoted(textOf(pair.value) ?? '')
+  for (const pair of booleans) pair.value = quoted(readAsText(pair.value) ?? '')
 }
 
 /** Swarm takes an empty entrypoint for none. `[""]` clears the image's entrypoint, but also its command. */
