@@ -17,7 +17,7 @@ import {
   type RawService,
   type RawSpec,
 } from '../../core/state/read/rawService.ts'
-import { getStorageFingerprint, type PreflightResult } from '../preflight/index.ts'
+import { assertCanRestart, getStorageFingerprint, type PreflightResult } from '../preflight/index.ts'
 import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
 import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
 import {
@@ -88,11 +88,22 @@ export class ServiceWrites {
       ...engine,
       requestedSpecs: this.requestedSpecs,
       intercept: async (sent, signal) => {
+        await this.#checkRestart(sent, { engine, signal })
         const request = await this.#credentials.apply(await this.#intercept(sent, { engine, signal }), signal)
         await this.#record(request, { engine, signal })
         return request
       },
     }
+  }
+
+  /** The preflight checks any other start. It skips the actions that manage data, and cannot foresee a restart. */
+  async #checkRestart({ replacedSpec, body }: EngineRequest, { engine, signal }: Context): Promise<void> {
+    if (replacedSpec?.Mode?.Replicated?.Replicas !== 0) return
+    const after = rawSpec.parse(body)
+    const original = this.originalSpecs.get(after.Name)
+    const wasRunning = original !== undefined && replicasOf(original) !== 0
+    if (replicasOf(after) !== 0 && (wasRunning || this.#managesData))
+      await assertCanRestart(after, engine, signal)
   }
 
   /** Runs before the request is sent, because its response can be lost. */

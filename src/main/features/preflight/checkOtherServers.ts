@@ -1,7 +1,9 @@
 // Checks that a database server does not start on the data of another service or container.
+import { AppError } from '../../../shared/errors.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { readOneOffs } from '../../core/containers/readOneOffs.ts'
+import type { Engine } from '../../core/docker/engine.ts'
 import {
   findEligibleNodes,
   nodeNames,
@@ -11,8 +13,10 @@ import {
 } from '../services/index.ts'
 import { asDataLoss, warning, type Check, type Facts, type PreflightProblem } from './check.ts'
 import { SECOND_SERVER_EFFECTS } from './checkDatabases.ts'
-import { findDatabaseMounts, findDatabaseServer, locateFile } from './databaseServer.ts'
+import { findDatabaseMounts, findDatabaseServer, locateFile, type DatabaseServer } from './databaseServer.ts'
 import { findOtherServers, type OtherServer, type PlacedServer } from './findOtherServers.ts'
+
+type OneOff = Awaited<ReturnType<typeof readOneOffs>>[number]
 
 interface StartingServer extends PlacedServer {
   /** False if the change only allows more nodes, and the tasks stay where they are. */
@@ -28,13 +32,11 @@ export const checkOtherServers: Check = async (services, facts) => {
   const running = await readRunningServers(starting, facts)
   const oneOffs = await readOneOffs(facts.engine, facts.signal)
   const problems = starting.map(async (own, index) => {
-    const holder = oneOffs.find(
-      ({ isActive, Spec }) => isActive && findDatabaseMounts(Spec, own.server).length > 0,
-    )
+    const holder = findHolder(oneOffs, own.server)
     if (holder !== undefined && own.startsNow) {
       const { source } = own.server.mount
       const message = `${own.name} would start on ${source}, which a command of “swarmdeck run” is using.`
-      const hint = `Wait for the command, or end it with “docker service rm ${holder.Spec.Name}”.`
+      const hint = adviseOnHolder(holder)
       return asDataLoss(warning('plan.databaseInUse', own.name, message, hint), { volumes: [source] })
     }
     const others = await findOtherServers(own, [...running, ...starting.slice(0, index)], facts)
@@ -42,6 +44,28 @@ export const checkOtherServers: Check = async (services, facts) => {
     return found.find(({ harm }) => harm !== undefined) ?? found[0] ?? []
   })
   return (await Promise.all(problems)).flat()
+}
+
+const findHolder = (oneOffs: readonly OneOff[], server: DatabaseServer): OneOff | undefined =>
+  oneOffs.find(({ isActive, Spec }) => isActive && findDatabaseMounts(Spec, server).length > 0)
+
+const adviseOnHolder = ({ Spec }: OneOff): string =>
+  `Wait for the command, or end it with “docker service rm ${Spec.Name}”.`
+
+/** `swarmdeck run` cannot tell a temporary stop from a lasting one, so it may take the files after the preflight. */
+export async function assertCanRestart(
+  spec: ServiceSpec,
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<void> {
+  const server = findDatabaseServer(spec)
+  const holder = server && findHolder(await readOneOffs(engine, signal), server)
+  if (!holder) return
+  throw new AppError(
+    'volume.inUse',
+    `${spec.Name} stays stopped, because a command of “swarmdeck run” is using ${server.mount.source}.`,
+    { hint: `${adviseOnHolder(holder)} Then start ${spec.Name}, unless Swarmdeck already has.` },
+  )
 }
 
 /** Returns null unless the change lets a server open data that the service does not use yet. */

@@ -8,6 +8,7 @@ export type {
   PreflightProblem,
 } from './check.ts'
 export { checkContainerFiles, CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
+export { assertCanRestart } from './checkOtherServers.ts'
 export { listTaskContainers, readChanges, type TaskContainer } from './findContainerFiles.ts'
 export { checkSshPorts } from './checkSshPorts.ts'
 export { assertNotStopped } from './checkStoppedStack.ts'
