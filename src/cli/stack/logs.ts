@@ -26,8 +26,10 @@ export async function showLogs(session: Session): Promise<number> {
   const signal = terminal.interrupt
   try {
     for await (const item of client.logs.read({ connectionId, target, follow, tail, since }, { signal })) {
-      if (item.kind === 'note') terminal.err(item.text)
-      else if (item.kind === 'unreadable') {
+      if (item.kind === 'note') {
+        terminal.err(item.text)
+        if (item.isFailure) code = 1
+      } else if (item.kind === 'unreadable') {
         terminal.err(`Error: ${item.text}`, `  ${item.command}`)
         code = 1
       } else if (item.kind === 'tasks')

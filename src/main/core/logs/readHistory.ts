@@ -11,8 +11,12 @@ import { getLogSource, openLog } from './openLog.ts'
 import { isReachable, nodeName, findNodeEngine, type LogContext } from './logContext.ts'
 import type { LineDeduplicator } from './lineDeduplicator.ts'
 
-/** One of: a sorted batch of lines, a message for the user, or tasks that have started or stopped. */
-export type LogEvent = readonly Line[] | string | { readonly tasks: readonly Task[] }
+/** One of: a sorted batch of lines, a message, the reason why lines are missing, or tasks that have started or stopped. */
+export type LogEvent =
+  | readonly Line[]
+  | string
+  | { readonly failure: string }
+  | { readonly tasks: readonly Task[] }
 
 export interface HistoryRequest {
   readonly tail: number | 'all'
@@ -54,7 +58,7 @@ export async function* readHistory(
   const tasks = context.tasks.filter(
     (task) => isReachable(context, task) && !(hasEnded(task.phase) && Date.parse(task.since) < from),
   )
-  yield* describeUnreachableNodes(context)
+  yield* toFailures(describeUnreachableNodes(context))
   const [service, ...others] = context.services
   const isSingleService = service !== undefined && others.length === 0
   const byEngine = Map.groupBy(tasks, (task) => findNodeEngine(context, task) ?? engine)
@@ -67,7 +71,7 @@ export async function* readHistory(
     const notes: string[] = []
     const sources = tasks.map((task) => toTimedSource(engine, task, context, request, seen, notes, signal))
     for await (const lines of mergeByTime(sources)) yield lines
-    yield* notes
+    yield* toFailures(notes)
   } else if (!isSingleService || context.getTargetEngine) {
     const max = Math.floor(MAX_SORTED_LINES / tasks.length)
     const hasOlder = yield* readAndSort(engine, tasks, context, { ...request, tail: max }, seen, signal)
@@ -77,6 +81,8 @@ export async function* readHistory(
     yield* readServiceLog(engine, service.id, request, seen, signal)
   }
 }
+
+const toFailures = (notes: Iterable<string>): LogEvent[] => [...notes].map((failure) => ({ failure }))
 
 function* describeUnreachableNodes(context: LogContext): Generator<string, void, undefined> {
   const unreachableNodes = new Set(
@@ -113,7 +119,7 @@ async function* readAndSort(
     }
   }
   await Promise.all(Array.from({ length: Math.min(4, tasks.length) }, worker))
-  yield* notes
+  yield* toFailures(notes)
   if (request.tail === 0) return isTruncated
   all.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))
   for (let from = 0; from < all.length; from += 500) {
@@ -267,7 +273,7 @@ async function* readServiceLog(
     }
   } catch (error) {
     const note = describeReadFailure(error, 'A node')
-    if (note !== null) yield note
+    if (note !== null) yield { failure: note }
   }
   if (buffered.length > 0) yield sorted()
 }

@@ -47,6 +47,8 @@ export async function* readLogs(
   const toItems = function* (event: LogEvent): Generator<LogItem, void, undefined> {
     if (typeof event === 'string') {
       yield { kind: 'note', at: new Date().toISOString(), text: event }
+    } else if ('failure' in event) {
+      yield { kind: 'note', at: new Date().toISOString(), text: event.failure, isFailure: true }
     } else if ('tasks' in event) {
       yield { kind: 'tasks', tasks: [...event.tasks] }
     } else {

@@ -28,7 +28,13 @@ export const logItem = z.discriminatedUnion('kind', [
   /**
    * A message about the stream itself, such as a warning that the lines of an unreachable node are missing.
    */
-  z.object({ kind: z.literal('note'), at: z.iso.datetime(), text: z.string() }),
+  z.object({
+    kind: z.literal('note'),
+    at: z.iso.datetime(),
+    text: z.string(),
+    /** Set if existing lines could not be read. */
+    isFailure: z.boolean().optional(),
+  }),
   /**
    * Sent if the log driver does not support reading logs. Includes an explanation and a Docker command that
    * fixes the problem.
