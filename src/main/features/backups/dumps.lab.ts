@@ -199,6 +199,11 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     }
     await succeed(backUp())
     for (const name of names) sql(name, 'DELETE FROM items')
+    const preview = async () => JSON.stringify(await lab.preview(await restore()))
+    expect(await preview()).not.toContain('will lose')
+    sql('postgres', "ALTER SYSTEM SET work_mem = '8MB'")
+    inTask('sh', '-c', 'echo host replication standby all md5 >> /var/lib/postgresql/data/pg_hba.conf')
+    expect(await preview()).toContain('will lose its ALTER SYSTEM settings (work_mem) and its own rules')
     await succeed(await restore())
     await eventually(() => expect(names.map((name) => sql(name, 'TABLE items'))).toEqual(['7', '7']))
     expect(inTask('grep', '^local *all', '/var/lib/postgresql/data/pg_hba.conf')).toContain('scram-sha-256')

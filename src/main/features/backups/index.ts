@@ -119,4 +119,5 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     close: () => void Promise.all([realCatalog.close(), demo?.close()]),
   }
 }
+export { warnAboutLostSettings } from './databases/lostSettings.ts'
 export { readServerConfig } from './databases/readServerConfig.ts'

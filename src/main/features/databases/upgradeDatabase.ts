@@ -11,7 +11,7 @@ import { withoutDigest } from '../../../shared/text/strings.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { getFreeDiskBytes, type NewServer } from '../backups/index.ts'
+import { getFreeDiskBytes, warnAboutLostSettings, type NewServer } from '../backups/index.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareImage, staleValueError } from '../services/index.ts'
@@ -97,10 +97,8 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
 export const upgrade = defineAction<'database.raise'>({
   propose: async () => ({ managesData: true }),
   preview: async (action, context) => {
-    const { name, record, oldData, node, servicesToStop, oldVersion, newVersion } = await planUpgrade(
-      action,
-      context,
-    )
+    const { name, database, state, record, oldData, node, servicesToStop, oldVersion, newVersion } =
+      await planUpgrade(action, context)
     const freeBytes = getFreeDiskBytes(context.tools).get(node.id)
     const clients = formatList(servicesToStop.map((each) => each.name))
     return {
@@ -108,11 +106,17 @@ export const upgrade = defineAction<'database.raise'>({
       intro: `The data will be copied to a new volume, and ${oldData.volume} will be kept.`,
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
+        ...(await warnAboutLostSettings(state.services.get(database.id), context)),
         servicesToStop.length === 0
           ? consequence('ok', 'Other services will keep running, because they cannot write to the database.')
           : consequence('bad', `${clients} will be stopped until the new version is running.`),
         ...(record.engine === 'postgres'
-          ? [consequence('idle', 'Settings made with ALTER SYSTEM or in postgresql.conf will not be copied.')]
+          ? [
+              consequence(
+                'idle',
+                'ALTER SYSTEM settings, postgresql.conf and pg_hba.conf will not be copied.',
+              ),
+            ]
           : []),
         consequence(
           'idle',
