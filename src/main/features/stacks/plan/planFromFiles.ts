@@ -15,6 +15,7 @@ import { maskItems, findSecretValues } from '../revisions/maskVariables.ts'
 import { assertNoLostVariables } from '../revisions/inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
+import { keepPins } from '../storageNode/pinStack.ts'
 import { createDeployPlan, type PlanOptions } from './createDeployPlan.ts'
 import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
 import { findBindMounts } from './planChecks.ts'
@@ -71,8 +72,14 @@ export async function planSource(
 
   const isProject = request.rollbackTarget === undefined && readProjectRecord(named.source) !== null
   const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
+  const stored =
+    pinned ??
+    keepPins(
+      { stack: request.stack, source: versioned.source, file: planning.file, live: planning.live },
+      planning.state,
+    )
   const routed = await planRoutes(planning)
-  const edited = withRoutes(pinned?.source ?? versioned.source, routed.routes)
+  const edited = withRoutes(stored.source, routed.routes)
   const { file, problems } = await load(edited)
   // A domain closes a port, which Docker then cannot reject.
   const remains = ({ code, message }: ComposeProblem): boolean =>
@@ -92,7 +99,7 @@ export async function planSource(
     findings: [
       ...(isProject && file.services.length === 0 ? [NO_SERVICES] : []),
       ...versioned.findings,
-      ...(pinned?.findings ?? []),
+      ...stored.findings,
       ...routed.findings,
       ...findHistoryProblems(source, planning),
       ...unpinned.problems.filter((each) => each.severity === 'warning' && remains(each)).map(toFinding),

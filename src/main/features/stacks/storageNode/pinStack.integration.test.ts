@@ -51,6 +51,38 @@ it('only warns a script', async () => {
   expect([plan.storage, plan.findings]).toMatchObject([undefined, [{ code: 'plan.dataStays' }]])
 })
 
+it('keeps a running service’s pin in a script’s deploy and in a rollback, while it has that data', async () => {
+  const stack = testStack(app, connectionId, 'pipeline')
+  await stack.deploy(toSource(file))
+  const [first] = await stack.revisions()
+  const readService = async () =>
+    (await app.handlers.services.list({ connectionId }, app.context)).find(
+      ({ name }) => name === 'pipeline_web',
+    )
+  const tasks = await app.handlers.services.tasks({ connectionId, service: 'pipeline_web' }, app.context)
+  const node = tasks[0]?.nodeId ?? ''
+  await stack.run({ kind: 'service.pin', pins: [{ service: 'pipeline_web', node }] })
+  const constraints = (await readService())?.constraints
+  expect(constraints).toHaveLength(1)
+
+  const listCodes = async (text: string) =>
+    (await stack.plan(toSource(text))).findings.map(({ code }) => code)
+  expect(await listCodes(file)).toEqual(['plan.pinKept'])
+  expect(await listCodes(file.replace('[data:/data]', '[]'))).not.toContain('plan.pinKept')
+  expect(await listCodes(file.replaceAll('data:', 'other:'))).not.toContain('plan.pinKept')
+  for (const rule of ['replicas: 2', 'placement: {constraints: [node.labels.a==b]}'])
+    expect(await listCodes(`${file}    deploy: {${rule}}\n`)).not.toContain('plan.pinKept')
+
+  await stack.deploy(toSource(file.replace('1.27', '1.28')))
+  expect(await readService()).toMatchObject({ constraints, image: expect.stringContaining('1.28') })
+  await stack.run({ kind: 'stack.restore', stack: 'pipeline', revision: first?.id ?? '' })
+  expect(await readService()).toMatchObject({ constraints, image: expect.stringContaining('1.27') })
+
+  await stack.run({ kind: 'node.drain', node, acceptDataLoss: true })
+  expect(await listCodes(file)).not.toContain('plan.pinKept')
+  await stack.run({ kind: 'node.availability', node, availability: 'active' })
+})
+
 it('reports the line numbers of the editor', async () => {
   const { findings } = await planInWindow(
     'lines',

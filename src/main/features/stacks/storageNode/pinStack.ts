@@ -1,18 +1,24 @@
 // Writes the storage nodes into a stack's files.
 import { addConstraint, addConstraints } from '../../../../shared/compose/addConstraint.ts'
-import type { StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanFinding, StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { loadStackRequests, toStackRequests } from '../revisions/compareRevisions.ts'
 import { chooseStorageNodes, storageWarning, type StorageDeps } from './chooseStorageNodes.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
-import { localData, writtenLocalData, type Service } from '../../../../shared/model/swarm/service.ts'
-import { namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
+import {
+  essentialLocalData,
+  localData,
+  writtenLocalData,
+  type Service,
+} from '../../../../shared/model/swarm/service.ts'
+import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
+import { isPinned, namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
 import type { Json } from '../../../../shared/util/json.ts'
-import { summarizeSpec } from '../../services/index.ts'
+import { replicaCount, summarizeSpec } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
-import { findStorageGroups } from './storageGroups.ts'
+import { constraintsOf, findStorageGroups, type StorageState } from './storageGroups.ts'
 
 interface PinRequest {
   readonly stack: string
@@ -71,6 +77,43 @@ export async function pinStack(
       })
   }
   return { source, storage, findings }
+}
+
+/** A pipeline's file or an earlier revision does not know a pin that was added since. Adds no other pins. */
+export function keepPins(
+  { stack, source, file, live }: Pick<PinRequest, 'stack' | 'source' | 'file' | 'live'>,
+  state: StorageState,
+): { source: StackSource; findings: PlanFinding[] } {
+  const kept = toStackRequests(file, stack).services.flatMap(({ key, name, spec }) => {
+    const before = live.services.find((each) => each.name === name)?.spec
+    const pin = constraintsOf(before).find((each) => isPinned([each], state.nodes))
+    if (before === undefined || pin === undefined || replicaCount(spec) !== 1) return []
+    const constraints = constraintsOf(spec)
+    const data = essentialLocalData(summarizeSpec(spec))
+    const isKept =
+      !isPinned(constraints, state.nodes) &&
+      // If the node is unavailable, the user may mean to leave it. The preflight then asks for consent.
+      [...state.nodes.values()].some(
+        (node) =>
+          node.state === 'ready' &&
+          node.availability !== 'drain' &&
+          meetsConstraints(node, [...constraints, pin]),
+      ) &&
+      data.some((each) => localData(summarizeSpec(before)).includes(each))
+    return isKept ? { key, name, pin } : []
+  })
+  const pinned =
+    kept.length === 0 ? null : addConstraints(source, new Map(kept.map(({ key, pin }) => [key, pin])))
+  if (pinned === null) return { source, findings: [] }
+  const findings = kept.map(({ name, pin }): PlanFinding => ({
+    severity: 'note',
+    code: 'plan.pinKept',
+    message: `${name} keeps the constraint ${pin}, which the file lacks, so that it stays with its data.`,
+    hint: 'Add the constraint to the file. To unpin the service, remove the constraint from the service itself.',
+    item: name,
+    place: null,
+  }))
+  return { source: pinned, findings }
 }
 
 /** Keeps a project's services with their data in a rollback to a revision from before a move. */

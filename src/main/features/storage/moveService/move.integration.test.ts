@@ -74,8 +74,8 @@ it('updates stack files, rules and backups after each move, and rejects outdated
       'has the same settings',
     )
     await expect(demo.preview(move)).rejects.toMatchObject({ field: 'node' })
-    for (const constraint of [`node.hostname == ${left}`, ''])
-      await expect(deploy('m', constraint)).rejects.toMatchObject({ code: 'data.atRisk' })
+    await expect(deploy('m', `node.hostname == ${left}`)).rejects.toMatchObject({ code: 'data.atRisk' })
+    expect(await deploy('m', '')).toMatchObject({ detail: 'No changes' })
   }
   await moveTo('demo-node2', 'demo-node1')
   await moveTo('demo-node1', 'demo-node2')

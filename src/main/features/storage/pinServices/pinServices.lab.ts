@@ -89,15 +89,19 @@ describe.skipIf(!hasLab)('pinning existing services', () => {
     const stack = testStack(app.app, app.connectionId, 'ci')
     const revision = (await stack.revisions()).at(-1)?.id ?? ''
     const rollback = await stack.preview({ kind: 'stack.restore', stack: 'ci', revision })
-    expect(JSON.stringify(rollback.consequences)).toContain('left behind')
+    expect(JSON.stringify(rollback.consequences)).not.toContain('left behind')
     const source = { files: [{ path: 'stack.yml', text: compose('1.0') }], compose: ['stack.yml'] }
     const { findings } = await stack.plan(source)
-    expect(findings.map(({ code }) => code)).toContain('plan.dataStays')
+    expect(findings.map(({ code }) => code)).toContain('plan.pinKept')
     await deploy('1.0')
+    const readPin = () =>
+      dockerOn(1, 'service', 'inspect', '-f', '{{.Spec.TaskTemplate.Placement.Constraints}}', 'ci_db')
+    expect(readPin()).toBe(`[node.hostname==${home.hostname}]`)
     expect(await readTask('ci_db')).toEqual(returned)
     await expectStrays(0)
-    await pin(home)
+    dockerOn(1, 'service', 'update', '--constraint-rm', `node.hostname==${home.hostname}`, 'ci_db')
     await deploy('2.0')
+    expect(readPin()).toBe('[]')
     const updated = await readTask('ci_db')
     expect(updated.hostname).toBe(home.hostname)
 
