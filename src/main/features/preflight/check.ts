@@ -29,6 +29,8 @@ export interface PreflightContext
   extends Pick<AssessmentDeps, 'engine' | 'lastLocation' | 'readVolumes'>, Pick<ActionTools, 'nodeHost'> {
   /** Not needed for a deploy, which proposes its `projectServices`. */
   readonly leftOutMounts?: ActionTools['leftOutMounts'] | undefined
+  /** Omitted for a plan, because the test starts a container. */
+  readonly checkNewMount?: ActionTools['checkNewMount'] | undefined
   readonly state: ClusterState
   readonly signal: AbortSignal
   /** True if a rule makes the change. Nobody reads its warnings, so some of them become refusals. */

@@ -1,4 +1,5 @@
 // Checks changes to services that mount NFS or CIFS volumes.
+import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { locationOf, readUnfinishedMoves, toShareMove } from '../../../shared/storage/shareLocation.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -6,7 +7,7 @@ import type { ProposedService } from '../../core/actions/proposal.ts'
 import { listStaleVolumes } from '../../core/state/health/shareFindings.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { listShareLocations, toMountFacts } from '../../core/state/records/mountsRecord.ts'
-import { mountsOf, summarizeSpec } from '../services/index.ts'
+import { mountsOf, replicaCount, summarizeSpec } from '../services/index.ts'
 import {
   asDataLoss,
   forEachService,
@@ -81,6 +82,37 @@ export const checkShareLocation: Check = async (services, facts) => {
   }
   return [...problems.values()]
 }
+
+export const checkNewShares = forEachService(async (service, facts) => {
+  const { id, name, before, after } = service
+  const { checkNewMount, signal } = facts
+  if (!checkNewMount || facts.isPreview || id === null || before === null) return null
+  const shares = listShareLocations(mountsOf(after))
+  const added = mountsOf(after)
+    .map(toMountFacts)
+    .filter(({ source }) => shares.has(source) && !mountsOf(before).some(({ Source }) => Source === source))
+  if (added.length === 0 || replicaCount(after) === 0) return null
+  // A node that the service leaves does not need the share.
+  const summary = summarizeSpec(after)
+  const nodes = (await facts.readRunningTasks(service)).flatMap(({ nodeId }) => facts.nodes.get(nodeId) ?? [])
+  if (nodes.length === 0 || !nodes.every((node) => mayRunWhenStarted(summary, node))) return null
+  try {
+    // Only a failed mount is certain to stop the service. It may write as a user that the test does not try.
+    for (const { source, options = {} } of added)
+      await checkNewMount({ name: source, options, service: id, readOnly: true }, signal)
+    return null
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'volume.mountFailed') throw error
+    const hint = error.hint || 'Check the share’s server and path.'
+    const problem = warning(
+      'plan.shareUnusable',
+      name,
+      `The new tasks of ${name} would fail. ${error.message}`,
+      hint,
+    )
+    return { ...problem, harm: { kind: 'outage', code: error.code } }
+  }
+})
 
 export const checkUnfinishedRelocation = forEachService((service) => {
   const { name, before, after, replacedVolumes = [] } = service

@@ -1,6 +1,9 @@
 // Tests the checks that only warn. See hazards.integration.test.ts for the refusals.
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { runsServer } from '../../../shared/databases/databaseCommand.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
+import { withPath } from '../../../shared/util/json.ts'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import { sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
@@ -8,6 +11,7 @@ import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import type { PreflightContext } from './check.ts'
 
 const node = sampleNode({ id: 'n1', hostname: 'node1', engineVersion: '28.5.1' })
 const specOf = (container: object = {}, rest: object = {}) => ({
@@ -214,4 +218,66 @@ it('warns in a preview that a new service would take a container’s port', asyn
     expect.stringContaining('Port 8080/tcp on node1 is taken by the container nginx'),
   ])
   expect(await check(8081)).toEqual([])
+})
+
+/** Checks a change of `web`, whose only task runs on node1 in the container abcdef012345…. */
+async function checkRunning(
+  before: ServiceSpec,
+  after: ServiceSpec,
+  context: Partial<PreflightContext> = {},
+) {
+  const Status = { State: 'running', ContainerStatus: { ContainerID: 'abcdef0123456789' } }
+  const task = { ID: 't', ServiceID: 'web', NodeID: node.id, DesiredState: 'running', Status }
+  const fake = await fakeEngine(({ path }) => ({ body: path === '/tasks' ? [task] : [] }))
+  onTestFinished(() => fake.close())
+  const services = [{ id: 'web', name: 'web', before, after, restarts: true, lookup: null }]
+  const state = sampleState({ nodes: [node] })
+  const nodeHost = () => Promise.reject(new AppError('link.lost', 'Unreachable.'))
+  const proposal = { services, hasUntestedShares: true }
+  return (await checkProposal(proposal, { state, engine: fake.engine, nodeHost, ...context })).problems
+}
+
+it.each([
+  [{}, { Hostname: 'mq' }, ['"abcdef012345"']],
+  [{}, {}, ['"abcdef012345"']],
+  [{ Hostname: 'old' }, { Hostname: 'mq' }, ['"old"']],
+  [{}, { Hostname: 'abcdef012345' }, []],
+  [{ Hostname: 'mq' }, { Hostname: 'mq' }, []],
+  [{}, { Env: ['RABBITMQ_NODENAME=rabbit@localhost'] }, []],
+  [{ Mounts: [] }, { Mounts: [] }, []],
+])(
+  'names the hostname that keeps RabbitMQ’s queues in a restart from %j to %j',
+  async (before, after, names) => {
+    const Mounts = [{ Type: 'volume', Source: 'queues', Target: '/var/lib/rabbitmq' }]
+    const problems = await checkRunning(specOf({ Mounts, ...before }), specOf({ Mounts, ...after }))
+    expect(
+      problems.flatMap(({ code, hint }) => (code === 'plan.queuesLost' ? /".*"/.exec(hint) : [])),
+    ).toEqual(names)
+  },
+)
+
+describe('a deploy that adds a share to a running service', () => {
+  const Options = { type: 'nfs', o: 'addr=nas', device: ':/data' }
+  const VolumeOptions = { DriverConfig: { Name: 'local', Options } }
+  const withShare = specOf({ Mounts: [{ Type: 'volume', Source: 'files', Target: '/files', VolumeOptions }] })
+  const elsewhere = withPath(
+    withShare,
+    ['TaskTemplate', 'Placement', 'Constraints'],
+    ['node.hostname==node2'],
+  )
+  const fail = () => Promise.reject(new AppError('volume.mountFailed', 'nas:/data cannot be mounted.'))
+  const pass = async () => ({ noCopy: false, warnings: [] })
+
+  it.each([
+    ['is refused if the mount fails', specOf(), withShare, { checkNewMount: fail }, ['outage']],
+    ['passes if the mount works', specOf(), withShare, { checkNewMount: pass }, []],
+    ['tests nothing in a preview', specOf(), withShare, { checkNewMount: fail, isPreview: true }, []],
+    ['does not test a share twice', withShare, { ...withShare }, { checkNewMount: fail }, []],
+    ['does not test a node that the service leaves', specOf(), elsewhere, { checkNewMount: fail }, []],
+  ])('%s', async (_, before, after, context, kinds) => {
+    const problems = (await checkRunning(before, after, context)).filter(
+      ({ code }) => code === 'plan.shareUnusable',
+    )
+    expect(problems.map(({ harm }) => harm?.kind)).toEqual(kinds)
+  })
 })

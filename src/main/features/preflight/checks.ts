@@ -3,6 +3,7 @@
 import type { Check } from './check.ts'
 import { checkAddresses } from './checkAddresses.ts'
 import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
+import { checkBrokerHostname } from './checkBrokerHostname.ts'
 import { checkContainerFiles } from './checkContainerFiles.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDatabasePassword } from './checkDatabasePassword.ts'
@@ -23,7 +24,12 @@ import {
 import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
-import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
+import {
+  checkNewShares,
+  checkShareLocation,
+  checkStaleMount,
+  checkUnfinishedRelocation,
+} from './checkShares.ts'
 import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
 import { checkWindowsPaths } from './checkWindowsPaths.ts'
 import { checkDomainOwners, checkPrivateNetwork, checkProxyNetwork } from './checkDomains.ts'
@@ -41,6 +47,7 @@ export const CHECKS: readonly Check[] = [
   checkOtherServers,
   checkDatabaseMount,
   checkDatabasePassword,
+  checkBrokerHostname,
   checkAnonymousVolumes,
   checkContainerFiles,
   checkUnfilledVolumes,
@@ -53,6 +60,7 @@ export const CHECKS: readonly Check[] = [
   checkExistingData,
   checkRolledBackPin,
   checkShareLocation,
+  checkNewShares,
   checkUnfinishedRelocation,
   checkStaleMount,
   checkWindowsPaths,

@@ -34,6 +34,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     removedIds: new Set(proposal.removedIds),
     projectServices: proposal.projectServices ?? [],
     leftOutMounts: proposal.projectServices ? undefined : context.leftOutMounts,
+    checkNewMount: proposal.hasUntestedShares ? context.checkNewMount : undefined,
     readRunningTasks: createTaskReader(context),
   }
   const found = await runChecks(services, facts)
@@ -69,6 +70,7 @@ export async function createPreflightContext(
     isViewer: tools.caller.access?.role === 'viewer',
     lastLocation,
     leftOutMounts: tools.leftOutMounts,
+    checkNewMount: (mount, each) => tools.checkNewMount(mount, each),
     nodeHost: (nodeId, each) => tools.nodeHost(nodeId, each),
     readVolumes: (names, nodeIds) => tools.findVolumes(names, nodeIds, signal),
     lookUpImage: async (image) =>

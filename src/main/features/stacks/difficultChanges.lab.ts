@@ -135,6 +135,22 @@ describe.skipIf(!hasLab)('difficult changes', { timeout: 240_000 }, () => {
     )
   })
 
+  it('keeps a service running if its new share cannot be mounted', async () => {
+    const stack = open('share')
+    const withMounts = (mounts: string) => {
+      const text = `services:
+  web: { image: "registry.lab:5000/web:1.0", stop_grace_period: 100ms, volumes: [${mounts}] }
+volumes:
+  files: { driver_opts: { type: nfs, o: "addr=127.0.0.1,nfsvers=4", device: ":/missing" } }`
+      return { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] }
+    }
+    await converge(stack.deploy(withMounts('')))
+    await expect(stack.deploy(withMounts('files:/files'))).rejects.toMatchObject({
+      code: 'volume.mountFailed',
+      message: expect.stringContaining('Nothing was changed'),
+    })
+  })
+
   it('mounts a new release folder once it has content', async () => {
     const stack = open('site')
     const release = (name: string) => sourceOf('1.0', on(2), { volumes: [`/srv/releases/${name}:/www`] })

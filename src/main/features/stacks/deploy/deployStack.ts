@@ -182,6 +182,7 @@ export async function startDeploy(
   await tools.preflight(
     {
       ...proposal,
+      hasUntestedShares: true,
       mayCreateFolders: plan.folders !== undefined,
       projectServices: pendingPlan.projectServices,
       replacedProject: replacement?.project,

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { ignoresStartInterval } from '../../../../shared/model/swarm/node.ts'
 import { STANDARD_PORTS } from '../../../../shared/databases/databasePorts.ts'
+import { hasQueueVolume } from '../../../../shared/databases/rabbitMq.ts'
 import type { ContainerSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { stableStringify, withPath } from '../../../../shared/util/json.ts'
 import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
@@ -35,7 +36,6 @@ const INIT_PROGRAM = /(^|[/\s])(\w*[_-]?init|systemd|s6-[\w-]+|tini|runsvdir)(\s
 /** During a recovery, PostgreSQL listens but rejects connections. Only then does this program exit with 1. */
 const POSTGRES_IS_READY =
   'pg_isready -q -U "${POSTGRES_USER:-postgres}" -d template1; [ $? != 1 ] || exit 1; '
-const RABBITMQ_DATA = /^\/var\/lib\/rabbitmq(\/mnesia)?\/?$/
 
 export const containerOf = (spec: ServiceSpec | undefined): ContainerSpec =>
   spec?.TaskTemplate?.ContainerSpec ?? {}
@@ -108,9 +108,7 @@ function withDatabaseCheck(service: ProjectService, facts: UpdateFacts): Service
 
 /** RabbitMQ stores its queues by host name, and Swarm gives each new task another name. */
 export function withStableHostname(spec: ServiceSpec, key: string): ServiceSpec {
-  const { Hostname, Mounts } = containerOf(spec)
-  const hasQueues = Mounts?.some(({ Target, Type }) => Type !== 'tmpfs' && RABBITMQ_DATA.test(Target ?? ''))
-  return hasQueues && !Hostname && replicaCount(spec) === 1
+  return hasQueueVolume(spec) && !containerOf(spec).Hostname && replicaCount(spec) === 1
     ? withPath(spec, ['TaskTemplate', 'ContainerSpec', 'Hostname'], key)
     : spec
 }
