@@ -58,6 +58,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       add: unexpected('a new revision'),
       adopt: unexpected('a new revision'),
       settle: unexpected('a revision'),
+      stamp: unexpected('a revision'),
       saveLog: unexpected('a revision'),
       readLog: unexpected('a revision'),
       clear: unexpected('a revision'),

@@ -76,6 +76,13 @@ export interface ActionTools {
   keptImages(signal: AbortSignal): Promise<KeptImage[]>
   /** A stack's revisions, newest first, which name the commits of its built images. */
   readonly listReleases?: (stack: string, signal: AbortSignal) => Promise<Release[]>
+  /** Call after a restore. If the volume now has older code, the stack's revision is only partly live until a deploy. */
+  readonly recordRestoredFiles?: (
+    stack: string,
+    volume: string,
+    backupAt: string,
+    signal: AbortSignal,
+  ) => Promise<void>
   /** By service name, the paths at which a deployed project has a writable mount, but its service has none. */
   readonly leftOutMounts?: (
     stack: string,

@@ -15,6 +15,8 @@ import { inspectNodes } from './plan/inspectNodes.ts'
 import { stackFileTools } from './fileSync/syncStackFile.ts'
 import { stackPlanHandlers } from './plan/planHandlers.ts'
 import { hasStackServices } from './autoDeploy/planLatestCommit.ts'
+import { hasOlderFiles } from './revisions/restoredFiles.ts'
+import { clusterTime } from '../../core/state/clusterState.ts'
 import { describeRevisions } from './revisions/describeRevisions.ts'
 import { findRevisionOwners, listStackRepositories, revisionTable } from './revisions/revisionTable.ts'
 import { Catalogs } from './templates/catalogs.ts'
@@ -203,12 +205,20 @@ export function createStacksFeature(
       id,
     }: ActionTools['connection']): Pick<
       ActionTools,
-      'stackFile' | 'findVolumes' | 'keptImages' | 'leftOutMounts' | 'listReleases'
+      'stackFile' | 'findVolumes' | 'keptImages' | 'leftOutMounts' | 'listReleases' | 'recordRestoredFiles'
     > => ({
       listReleases: async (stack, signal) => {
         await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })
         const state = await clusters.get(id).feed.synced(signal)
         return describeRevisions(stacks.revisions.list(state.info?.swarmId ?? '', stack), state)
+      },
+      recordRestoredFiles: async (stack, volume, backupAt, signal) => {
+        await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })
+        const { info } = await clusters.get(id).feed.synced(signal)
+        const history = stacks.revisions.list(info?.swarmId ?? '', stack)
+        if (history[0] === undefined || !hasOlderFiles(history, volume, backupAt)) return
+        stacks.revisions.stamp(history[0].revision.id, 'restoredAtMs', clusterTime(info, Date.now()))
+        await sharedHistory.publish(id, stack)
       },
       leftOutMounts: async (stack, signal) => {
         await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })

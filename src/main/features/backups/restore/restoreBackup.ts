@@ -62,7 +62,13 @@ export async function restoreBackup(
     warnings: [],
     undo: null,
     action,
-    verify: async () => tools.recordRestore(plan),
+    verify: async (_, signal) => {
+      tools.recordRestore(plan)
+      // A script's restore into a new volume leaves the earlier volume's name in the stack file.
+      for (const stack of new Set(users.flatMap((user) => user.stack ?? [])))
+        for (const name of new Set([volume, plan.from ?? volume]))
+          await tools.recordRestoredFiles?.(stack, name, plan.backup.createdAt, signal)
+    },
     isUnchanged: () =>
       restore.state.phase === 'unchanged' &&
       !restore.state.mayBeMixed &&

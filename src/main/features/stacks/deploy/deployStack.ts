@@ -262,7 +262,13 @@ function assertLatestRequest(
   // The later request had the same files.
   if (items.every(({ verb, fields }) => verb === 'leave' || (verb === 'update' && fields.length === 0)))
     return
-  for (const { revision: other, document } of stacks.revisions.listAll(swarmId, stack)) {
+  for (const { revision: other, document, stamps } of stacks.revisions.listAll(swarmId, stack)) {
+    if ((stamps?.repeatedAtMs ?? 0) > requestedAtMs)
+      throw new AppError(
+        'engine.conflict',
+        `Revision ${other.number} of ${stack} was deployed again after this deploy was requested.`,
+        { hint: 'To replace that revision, deploy again.' },
+      )
     if (other.id === revision) return
     if ((document.requestedAtMs ?? Infinity) > requestedAtMs)
       throw new AppError(

@@ -43,6 +43,32 @@ test('does not undo a later deploy', async () => {
   expect(await ada.savedText()).toContain('nginx:3')
 })
 
+test('does not undo a later deploy that changed nothing, but replaces an earlier one', async () => {
+  const { ada, bob, request } = await start()
+  const finish = await request(ada, 2)
+  await bob.deploy(version(1), 'never')
+  expect(await bob.revisions()).toHaveLength(1)
+  await expect(finish()).rejects.toThrow('Revision 1 of shop was deployed again after this deploy')
+  expect((await (await request(ada, 2))()).state).toBe('converged')
+})
+
+test('is not canceled by a rule that repeats its deploy', async () => {
+  const { ada, bob, request } = await start()
+  const finish = await request(ada, 2)
+  const { handlers, context } = bob.app
+  const target = { connectionId: bob.connectionId, stack: 'shop' }
+  const source = stackSource.parse(version(1))
+  const { id } = await handlers.stacks.plan(
+    { ...target, source, prune: false, resolveImage: 'never' },
+    context,
+  )
+  await handlers.actions.run(
+    { connectionId: bob.connectionId, action: { kind: 'stack.deploy', stack: 'shop', plan: id } },
+    { ...context, caller: { ...context.caller, ruleId: 'rule' } },
+  )
+  expect((await finish()).state).toBe('converged')
+})
+
 test('does not undo a later rollback that it had to wait for', async () => {
   const { ada, bob, request } = await start()
   await ada.deploy(version(2), 'never')

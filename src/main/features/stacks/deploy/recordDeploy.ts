@@ -1,4 +1,5 @@
 // Records a deploy as a revision, and saves its outcome when it finishes.
+import { hasRestoredFiles } from '../revisions/restoredFiles.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
 import type { BuildLine } from '../../../../shared/model/apps/app.ts'
 import type { OperationState } from '../../../../shared/state/operation.ts'
@@ -116,6 +117,9 @@ export async function recordDeploy(
     // A pipeline has only the record, which omits the comments and unused values of env files.
     isSameSource(history, document.source, pending.isUnreviewed === true && newest.isImported === true)
   ) {
+    // A rule that repeats its deploy must not cancel every build that takes longer than its interval.
+    if (caller.ruleId === undefined || hasRestoredFiles(history))
+      stacks.revisions.stamp(newest.revision.id, 'repeatedAtMs', requestedAtMs)
     // If the stored variables were lost, save the values that the user just reentered.
     if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
       await stacks.variables.save(newest.revision.id, source.env)

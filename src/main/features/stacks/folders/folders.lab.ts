@@ -156,7 +156,10 @@ CMD ["sleep", "1000"]`,
     )
     expect(await app.runToEnd(restore, 200_000)).toMatchObject({ state: 'converged' })
     expect(await request(8082)).toContain('index 0')
+    const readStatus = async () => (await project.run('status restored')).out
+    expect(await readStatus()).toContain('is partly live')
     expect(await project.succeed('up')).toContain('restored_www_2')
+    expect(await readStatus()).toContain('is live')
     expect(await request(8082)).toMatch(/index 1.*cat\.jpg/s)
     expect(await sh('docker volume ls -qf name=restored_www_files')).not.toBe('')
     expect(await storage.listFiles()).not.toContainEqual(expect.stringContaining('_files_'))

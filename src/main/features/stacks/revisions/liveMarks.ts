@@ -8,6 +8,7 @@ import { listRunningImages } from '../../../../shared/swarm/runningImages.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { canonicalizeSpec, findDrift, serviceFields } from '../../services/index.ts'
 import { networkNames, type LiveSwarm } from '../plan/readLiveSwarm.ts'
+import { hasRestoredFiles } from './restoredFiles.ts'
 import { fingerprintOf } from './revisionImages.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import { listSinceLastSuccess } from './runningRevisions.ts'
@@ -97,6 +98,7 @@ export function findLiveMarks(
           ['running', 'complete', 'stopped'].includes(service.health),
       )
     return (
+      !hasRestoredFiles(history) &&
       hasItsFiles(each, history.slice(0, history.indexOf(each))) &&
       (hasSucceeded(each) || Object.keys(digests).every(isWorking)) &&
       [...owners]

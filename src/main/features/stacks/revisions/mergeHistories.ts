@@ -28,17 +28,26 @@ export function mergeHistories(
   let number = 0
   return merged.map((each) => {
     const { revision } = each
-    const record = shared[positions.get(revision.id) ?? -1]?.revision
+    const { revision: record, stamps: received } = shared[positions.get(revision.id) ?? -1] ?? {}
+    const newer = (['repeatedAtMs', 'restoredAtMs'] as const).flatMap((name) =>
+      (received?.[name] ?? 0) > (each.stamps?.[name] ?? 0) ? [[name, received?.[name]] as const] : [],
+    )
     number = Math.max(number + 1, revision.number, record?.number ?? 0)
     const { outcome, detail, notCreated } = (each.isImported ? record : undefined) ?? revision
     const isShared = each.isShared === true || record !== undefined
     const isSame =
+      newer.length === 0 &&
       number === revision.number &&
       outcome === revision.outcome &&
       detail === revision.detail &&
       isShared === (each.isShared === true)
     return isSame
       ? each
-      : { ...each, isShared, revision: { ...revision, number, outcome, detail, notCreated } }
+      : {
+          ...each,
+          isShared,
+          ...(newer.length > 0 && { stamps: { ...each.stamps, ...Object.fromEntries(newer) } }),
+          revision: { ...revision, number, outcome, detail, notCreated },
+        }
   })
 }

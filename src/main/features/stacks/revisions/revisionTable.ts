@@ -44,12 +44,21 @@ export const revisionDocument = z.object({
   summary: stackRevision.shape.summary,
 })
 export type RevisionDocument = z.infer<typeof revisionDocument>
+/** Events after a revision that add no new one. The times are on the manager's clock, and only grow. */
+export const revisionStamps = z.object({
+  /** The request of the last deploy that changed nothing. */
+  repeatedAtMs: z.coerce.number().optional().catch(undefined),
+  /** The last restore of older files into the volume of a project's folder. */
+  restoredAtMs: z.coerce.number().optional().catch(undefined),
+})
+export type RevisionStamps = z.infer<typeof revisionStamps>
 /** `program` identifies the Swarmdeck process that ran the deploy. Older releases did not record it. */
 const storedDocument = revisionDocument.extend({
   program: z.string().default(''),
   ...stackRevision.pick({ author: true, commit: true, filesUnavailable: true, notCreated: true }).shape,
   isImported: z.boolean().optional(),
   isShared: z.boolean().optional(),
+  stamps: revisionStamps.optional(),
   /** Outside of `revisionDocument`, so that it is never shared, exported or copied by an edit. */
   log: z.unknown().optional(),
 })
@@ -60,6 +69,7 @@ export interface StoredRevision {
   readonly isImported?: boolean | undefined
   /** The revision has or had a record in the swarm. */
   readonly isShared?: boolean | undefined
+  readonly stamps?: RevisionStamps | undefined
 }
 export type Outcome = StackRevision['outcome']
 
@@ -91,6 +101,7 @@ export interface RevisionTable {
    */
   merge(swarmId: string, stack: string, shared: readonly StoredRevision[]): string[] | null
   settle(id: string, outcome: Outcome, detail: string, notCreated?: readonly string[]): void
+  stamp(id: string, name: keyof RevisionStamps, atMs: number): void
   saveLog(id: string, lines: readonly BuildLine[]): void
   readLog(id: string): BuildLine[] | undefined
   /** Deletes all revisions of a swarm, and returns their IDs. */
@@ -130,8 +141,18 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
   const currentProcess = createInstanceId()
   const parseRow = (input: unknown): StoredRevision => {
     const { document: text, ...rest } = row.parse(input)
-    const { program, author, commit, filesUnavailable, notCreated, isImported, isShared, log, ...stored } =
-      storedDocument.parse(JSON.parse(text))
+    const {
+      program,
+      author,
+      commit,
+      filesUnavailable,
+      notCreated,
+      isImported,
+      isShared,
+      stamps,
+      log,
+      ...stored
+    } = storedDocument.parse(JSON.parse(text))
     const { created, updated, removed, source } = stored
     const isInterrupted =
       rest.outcome === 'running' &&
@@ -153,7 +174,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       filesUnavailable,
       notCreated,
     }
-    return { revision: stackRevision.parse(revision), document: stored, isImported, isShared }
+    return { revision: stackRevision.parse(revision), document: stored, isImported, isShared, stamps }
   }
   /** Returns the IDs of the deleted revisions. */
   const dropOldest = (swarmId: string, stack: string): string[] => {
@@ -230,7 +251,7 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
           const local = listAll(swarmId, stack).toReversed()
           const changed = mergeHistories(local, shared).filter((each) => !local.includes(each))
           // Numbers are unique and only grow, so the newest revision must move first.
-          for (const { revision, document, isImported, isShared } of changed.toReversed()) {
+          for (const { revision, document, isImported, isShared, stamps } of changed.toReversed()) {
             const { id, number, at, who, via, outcome, detail, author, commit, filesUnavailable } = revision
             const text = JSON.stringify({
               ...document,
@@ -240,13 +261,14 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
               notCreated: revision.notCreated,
               isImported,
               isShared,
+              stamps,
             })
             database
               .prepare(
                 `INSERT INTO stack_revisions (swarm_id, ${columns}) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
                  ON CONFLICT (id) DO UPDATE SET number = excluded.number, outcome = excluded.outcome,
                  detail = excluded.detail, document = json_patch(json_set(document, '$.isShared', excluded.document -> '$.isShared'),
-                   json_object('notCreated', excluded.document -> '$.notCreated'))`,
+                   json_object('notCreated', excluded.document -> '$.notCreated', 'stamps', excluded.document -> '$.stamps'))`,
               )
               .run(swarmId, id, stack, number, at, who, via, outcome, detail, text)
           }
@@ -260,6 +282,15 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
           .all(swarmId)
           .map(({ id }) => String(id)),
       ),
+    stamp: (id, name, atMs) =>
+      withStoreErrors('save the revision', () => {
+        database
+          .prepare(
+            `UPDATE stack_revisions SET document = json_set(document, :path, MAX(:atMs, COALESCE(document ->> :path, 0)))
+             WHERE id = :id`,
+          )
+          .run({ id, path: `$.stamps.${name}`, atMs })
+      }),
     saveLog: (id, lines) =>
       withStoreErrors('save the log', () => {
         // The log is stored as one string, so that it does not slow down parsing a revision.

@@ -32,13 +32,13 @@ export async function publishRevisions(
   let isComplete = true
   // Numbers only grow, so writing the newest first keeps the records in order for a concurrent reader.
   for (const stored of kept) {
-    const { revision, isImported } = stored
-    const labels = toLabels(revision)
+    const { revision, isImported, stamps = {} } = stored
+    const labels = { ...toLabels(revision), ...withLabelPrefix(stamps) }
     const record = records.find(({ id }) => id === revision.id)
     if (record !== undefined) {
       const { config } = record
       // Only the author knows the outcome.
-      const changes = isImported ? withLabelPrefix({ number: revision.number }) : labels
+      const changes = isImported ? withLabelPrefix({ number: revision.number, ...stamps }) : labels
       if (Object.entries(changes).some(([name, value]) => config.labels[name] !== value))
         await relabelInternalConfig(engine, config, { ...config.labels, ...changes }, signal)
       continue

@@ -11,7 +11,7 @@ import {
   type StackRevision,
 } from '../../../../shared/model/swarm/stack.ts'
 import type { InternalConfig } from '../../../core/docker/api/internalConfigs.ts'
-import { revisionDocument } from '../revisions/revisionTable.ts'
+import { revisionDocument, revisionStamps } from '../revisions/revisionTable.ts'
 
 const FORMAT = 1
 const MAX_UNPACKED_BYTES = 16_000_000
@@ -59,6 +59,7 @@ const recordLabels = z.object({
     .string()
     .transform((names) => names.split(',').filter(Boolean))
     .optional(),
+  ...revisionStamps.shape,
 })
 export type RecordLabels = z.infer<typeof recordLabels>
 

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest'
+import { sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { stub } from '../../../../testing/stub.ts'
+import { hasOlderFiles, hasRestoredFiles } from './restoredFiles.ts'
+import type { RevisionStamps, StoredRevision } from './revisionTable.ts'
+
+function revisionOf(day: number, digest: string, stamps?: RevisionStamps): StoredRevision {
+  const text = `services: { web: { volumes: ["www:/www", "data:/data"] } }
+x-swarmdeck: { origin: folder, sources: { web: { /www: www } }, folders: { www: ${digest} } }`
+  return {
+    revision: stub({ stack: 'shop', at: `2026-01-0${day}` }),
+    document: stub({ source: sourceOf({ 'compose.yml': text }), requestedAtMs: day }),
+    stamps,
+  }
+}
+
+test.each([
+  ['shop_www', '2026-01-02', true],
+  ['shop_www', '2025-12-31', true],
+  ['shop_www', '2026-01-04', false],
+  ['shop_data', '2026-01-02', false],
+])('a backup of %s from %s has older files: %s', (volume, at, expected) => {
+  const history = [revisionOf(5, 'b'), revisionOf(3, 'b'), revisionOf(1, 'a')]
+  expect(hasOlderFiles(history, volume, at)).toBe(expected)
+})
+
+test('restored files last until the next deploy, also if it adds no revision', () => {
+  const restored = revisionOf(1, 'a', { restoredAtMs: 2 })
+  expect(hasRestoredFiles([restored])).toBe(true)
+  expect(hasRestoredFiles([revisionOf(3, 'a'), restored])).toBe(false)
+  expect(hasRestoredFiles([revisionOf(1, 'a', { restoredAtMs: 2, repeatedAtMs: 3 })])).toBe(false)
+  expect(hasRestoredFiles([revisionOf(1, 'a')])).toBe(false)
+})

@@ -1,0 +1,26 @@
+// Tracks a restore that has put older code into the volume of a project's folder.
+import { createFolderFinder } from '../../../../shared/compose/folderVolumes.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import type { StoredRevision } from './revisionTable.ts'
+
+/**
+ * Whether the volume's tracked files have changed since the backup was made.
+ * @param history newest first
+ */
+export function hasOlderFiles(history: readonly StoredRevision[], volume: string, backupAt: string): boolean {
+  const [newest] = history
+  const folder = newest && createFolderFinder(newest.revision.stack, newest.document.source)(volume, {})
+  if (folder === undefined) return false
+  const [current, saved] = [newest, history.find(({ revision }) => revision.at <= backupAt)].map(
+    (each) => each && readProjectRecord(each.document.source)?.folders[folder],
+  )
+  return Boolean(current) && current !== saved
+}
+
+/** True from such a restore until the next deploy, which updates the files. */
+export function hasRestoredFiles(history: readonly StoredRevision[]): boolean {
+  const restoredAtMs = Math.max(0, ...history.map(({ stamps }) => stamps?.restoredAtMs ?? 0))
+  return history.every(
+    ({ document, stamps }) => Math.max(document.requestedAtMs ?? 0, stamps?.repeatedAtMs ?? 0) < restoredAtMs,
+  )
+}
