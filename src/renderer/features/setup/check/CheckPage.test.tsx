@@ -36,6 +36,17 @@ describe('checking the servers', () => {
     expect(checksOf(page)).toHaveLength(1)
   })
 
+  it.each([
+    [['m1', 'm2'], '2 fixes on fra-1 and fra-2, in parallel'],
+    [['m1', 'existing-1', 'existing-2'], '3 fixes on 3 servers, in parallel'],
+    [['existing-1'], '1 fix on 1 server'],
+  ])('summarizes the fixes on %s', async (machineIds, summary) => {
+    const setup = setupNeedingRepairs()
+    const repairs = machineIds.map((machineId) => ({ ...setup.repairs[0]!, id: machineId, machineId }))
+    renderSetup({ ...setup, repairs }, 'check')
+    expect(await screen.findByText(summary)).toBeVisible()
+  })
+
   it('shows a name conflict next to the button and on the field', async () => {
     const notReady = new AppError('setup.notReady', 'Another connection is named fra.', {
       field: 'choices.name',

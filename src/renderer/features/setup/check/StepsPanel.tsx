@@ -29,14 +29,20 @@ export function StepsPanel() {
   const { setup, names } = useSetup()
   const [showAll, setShowAll] = useState(false)
   const chosen = setup.repairs.filter((each) => isRepairSelected(setup, each) && !isPortRestriction(each))
-  const serverNames = [...new Set(chosen.map((each) => names.get(each.machineId) ?? ''))]
+  const serverIds = [...new Set(chosen.map(({ machineId }) => machineId))]
+  // A fix can also open ports on an existing node, which has no entry in `names`.
+  const serverNames = serverIds.flatMap((id) => names.get(id) ?? [])
+  const servers =
+    serverNames.length === serverIds.length && serverIds.length < 3
+      ? formatList(serverNames)
+      : formatPlural(serverIds.length, 'server')
   const steps = [
     ...(chosen.length === 0
       ? []
       : [
           {
             title: 'Apply the selected fixes',
-            sentence: `${chosen.length} ${chosen.length === 1 ? 'fix' : 'fixes'} on ${serverNames.length < 3 ? formatList(serverNames) : formatPlural(serverNames.length, 'server')}${serverNames.length > 1 ? ', in parallel' : ''}`,
+            sentence: `${chosen.length} ${chosen.length === 1 ? 'fix' : 'fixes'} on ${servers}${serverIds.length > 1 ? ', in parallel' : ''}`,
             commands: [],
           },
         ]),
