@@ -17,7 +17,7 @@ export const hints = {
   'rpc.disconnected': 'The page lost its connection to Swarmdeck and will reconnect automatically.',
   'rpc.forbidden': 'Open the URL that Swarmdeck printed at startup, or ask an admin for a new link.',
   'access.denied': 'Ask a Swarmdeck admin to do this for you or to give you a token with more access.',
-  'rest.unknownRoute': 'See the routes in docs/api.md.',
+  'rest.unknownRoute': 'See the routes in docs/reference/api.md.',
   'rest.methodNotAllowed': 'Use one of the methods listed in the Allow header.',
   cancelled: 'Try again when you are ready.',
   timeout: 'Check the network connection to the host, then try again.',

@@ -1,4 +1,4 @@
-// Follows docs/from-compose.md, from one server with a Compose project to a swarm of two.
+// Follows docs/guides/convert.md, from one server with a Compose project to a swarm of two.
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { composeBlog, WHOLE_BLOG } from '../../lab/composeBlog.ts'

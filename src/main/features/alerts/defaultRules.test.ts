@@ -1,4 +1,4 @@
-// Keeps the tables of default alerts in docs/alerts.md current.
+// Keeps the tables of default alerts in docs/reference/alerts.md current.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { NEARLY_FULL_PERCENT, PLENTY_FREE_BYTES } from '../../../shared/model/data/networkShare.ts'
@@ -44,7 +44,7 @@ function listNumbers({ when, remindHours }: AlertRule): number[] {
 }
 
 test('the manual lists every default alert with its state, delay and thresholds', () => {
-  const manual = readFileSync(new URL('../../../../docs/alerts.md', import.meta.url), 'utf8')
+  const manual = readFileSync(new URL('../../../../docs/reference/alerts.md', import.meta.url), 'utf8')
   const documented = manual
     .split('These rules are off')
     .flatMap((part, index) =>

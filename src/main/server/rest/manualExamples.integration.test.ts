@@ -1,4 +1,4 @@
-// Sends the requests in docs/api.md to the demo engine.
+// Sends the requests in docs/reference/api.md to the demo engine.
 import { readFileSync } from 'node:fs'
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { startDemoEngine } from '../../../demo/engine.ts'
@@ -8,7 +8,7 @@ import { sendRequest, startTestHost } from '../../../testing/server/webHostFixtu
 
 beforeAll(startFastClock)
 
-const manual = readFileSync(new URL('../../../../docs/api.md', import.meta.url), 'utf8')
+const manual = readFileSync(new URL('../../../../docs/reference/api.md', import.meta.url), 'utf8')
   .replaceAll(/10\.0\.0\.\d+/g, '127.0.0.1')
   .replaceAll('nginx:stable', 'registry.lab:5000/web:1.0')
 const examples = [...manual.matchAll(/^\$ api '?([^\s']+)'?(?: -d '(.*)')?\n([^`$]*)/gm)]

@@ -11,8 +11,8 @@ const names = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.replaceAll(/\{\w+\}/g, '*')}`),
 )
 
-it('has the same routes in the OpenAPI document and docs/api.md, each once', () => {
-  const manual = readFileSync(new URL('../../../../docs/api.md', import.meta.url), 'utf8')
+it('has the same routes in the OpenAPI document and docs/reference/api.md, each once', () => {
+  const manual = readFileSync(new URL('../../../../docs/reference/api.md', import.meta.url), 'utf8')
   const documented = [...manual.matchAll(/^(GET|POST|PUT|PATCH|DELETE) +(\/\S+)/gm)].map(
     ([, method, path = '']) => `${method} ${path.replaceAll(/[A-Z]+/g, '*')}`,
   )

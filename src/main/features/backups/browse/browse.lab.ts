@@ -201,7 +201,10 @@ describe.skipIf(!hasLab || !canStartLabS3)(
     })
 
     it('restores with the commands in the manual', async () => {
-      const manual = readFileSync(join(import.meta.dirname, '../../../../../docs/restore.md'), 'utf8')
+      const manual = readFileSync(
+        join(import.meta.dirname, '../../../../../docs/reference/restore.md'),
+        'utf8',
+      )
       const section = manual.slice(manual.indexOf('### Incremental backups'))
       const [setup = '', examples = ''] = [...section.matchAll(/```bash\n([^`]+)```/g)].map(
         ([, code]) => code,
