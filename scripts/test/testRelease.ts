@@ -4,6 +4,7 @@
 import { parseArgs } from 'node:util'
 import { vmPackages } from '../lab/debianPackages.ts'
 import { dataJobs, fileJob, packageJob, runScript, vmJob } from './testJobs.ts'
+import { partOf, testFiles } from './testParts.ts'
 import { parseLabCount, runQueue } from './testQueue.ts'
 import { TestRun } from './testRun.ts'
 import { failIfSkipped } from './testRunners.ts'
@@ -22,7 +23,11 @@ const jobs = [
     estimatedSeconds: 1800,
   },
   ...dataJobs(run),
-  fileJob(run, 'e2e/specs/gettingStarted.spec.ts'),
+  ...testFiles()
+    .filter((file) => partOf(file) === 'livedIn')
+    .map((file) => fileJob(run, file)),
+  fileJob(run, 'e2e/specs/tutorial.spec.ts'),
+  fileJob(run, 'e2e/specs/firstSwarm.spec.ts'),
   fileJob(run, 'e2e/specs/stacks/composeProject.spec.ts'),
   fileJob(run, 'e2e/specs/stacks/convertProject.spec.ts'),
   fileJob(run, 'src/main/features/problems/existingSwarm.lab.ts'),

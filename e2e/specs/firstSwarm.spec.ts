@@ -1,4 +1,4 @@
-// Follows docs/getting-started.md on three new servers, and counts the clicks. Then recovers from a lost node.
+// Counts the clicks from three new servers to a backed-up template. Then recovers from a lost node.
 import { globSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pinnedImage } from '../../src/shared/imageTags.ts'
@@ -6,6 +6,7 @@ import { backupManifest } from '../../src/shared/storage/backup.ts'
 import { expectSettled } from '../../src/testing/settled/expectSettled.ts'
 import { expect, test } from '../fixtures/machines.ts'
 import { connectToWindow } from '../fixtures/settled.ts'
+import { pushToMirror, REGISTRY, useMirror } from '../lab/dockerHubMirror.ts'
 import type { FreshLab } from '../lab/freshLab.ts'
 import { ActionDialog } from '../pages/actionDialog.ts'
 import { setUpBackups } from '../pages/backups.ts'
@@ -22,29 +23,19 @@ const ALERT_DELAY_MS = 15_000
 /** The footer, the cards and the connection's icon omit the cause. The spec checks the row on Overview. */
 const NO_IPVS_PATTERN = /ip_vs|: 1 problem: published ports of shop_web|^(1 )?problem$/i
 const SLOW = { timeout: 300_000 }
-const REGISTRY = 'registry.lab:5000'
 
-/** The servers cannot reach Docker Hub, so their registry mirrors it with substitutes for the guide's images. */
 async function mirrorDockerHub(machines: FreshLab): Promise<void> {
   await machines.lab('databases', 'newer')
   const substitutes = { nginx: 'web:1.0', busybox: 'web:1.0', postgres: 'postgres:17' } as const
-  for (const name of ['nginx', 'busybox', 'postgres'] as const) {
-    const [source, target] = [`${REGISTRY}/${substitutes[name]}`, `${REGISTRY}/library/${pinnedImage(name)}`]
-    await machines.exec(
-      'node1',
-      'sh',
-      '-c',
-      `docker pull -q ${source} && docker tag ${source} ${target} && docker push -q ${target}`,
-    )
-  }
-  const addMirror = `sed -i 's|^{|{ "registry-mirrors": ["http://${REGISTRY}"],|' /etc/docker/daemon.json && systemctl restart docker`
-  await Promise.all(NODES.map((node) => machines.exec(node, 'sh', '-c', addMirror)))
+  for (const name of ['nginx', 'busybox', 'postgres'] as const)
+    await pushToMirror(machines, 'node1', `${REGISTRY}/${substitutes[name]}`, pinnedImage(name))
+  await useMirror(machines, NODES)
 }
 
 test.use({ hosts: { hosts: 3, system: 'server' } })
 
 test(
-  'the guide takes at most 18 clicks, ends without a warning, and its stack survives its storage node',
+  'a first stack takes at most 18 clicks, ends without a warning, and survives its storage node',
   { tag: '@lab' },
   async ({ machines, swarmdeck, cli }, info) => {
     test.setTimeout(1_800_000)
