@@ -4,7 +4,7 @@
 // Without FOLDER, it updates the manual's screenshots in docs/screenshots.
 // The screenshots of the setup wizard and of failures need a local test swarm. They are skipped if that swarm
 // cannot start.
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { globSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { startDesktopSession } from '../e2e/electron/session.ts'
@@ -23,9 +23,9 @@ const { values, positionals } = parseArgs({
 if (values.only !== undefined && !['demo', 'guide', 'machines', 'trouble', 'sizes'].includes(values.only))
   throw new Error(`--only takes demo, guide, machines, trouble or sizes, not ${values.only}.`)
 const folder = positionals[0] ?? join(root, 'docs', 'screenshots')
-const manual = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`)]
-  .filter((name) => name.endsWith('.md'))
-  .map((name) => readFileSync(join(root, name), 'utf8'))
+const manual = ['README.md', ...globSync('docs/**/*.md', { cwd: root })].map((name) =>
+  readFileSync(join(root, name), 'utf8'),
+)
 const inManual = new Set(manual.flatMap((text) => text.match(/(?<=screenshots\/)[\w-]+\.png/g) ?? []))
 mkdirSync(folder, { recursive: true })
 await ensureBuilt()

@@ -168,6 +168,6 @@ jobs:
           npm install -g --allow-remote=all --ignore-scripts https://github.com/$GH_REPO/releases/download/$TAG/swarmdeck-${TAG#v}.tgz
           \`\`\`
 
-          See the [installation guide](https://github.com/$GH_REPO/blob/$TAG/docs/install.md) for details, and the [testing guide](https://github.com/$GH_REPO/blob/$TAG/docs/testing.md) for the systems that have been tested.
+          See the [installation guide](https://github.com/$GH_REPO/blob/$TAG/docs/reference/install.md) for details, and the [testing guide](https://github.com/$GH_REPO/blob/$TAG/docs/testing.md) for the systems that have been tested.
           EOF
           gh release create "$TAG" dist/* --draft --verify-tag --notes-file notes.md --generate-notes

@@ -1,6 +1,6 @@
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { renderManual } from './renderManual.ts'
 import { root } from '../nodeVersion.mjs'
@@ -32,12 +32,12 @@ describe('links', () => {
         if (!isInManual(link.startsWith('#') ? page + link : link)) broken.push(`${page}: ${link}`)
     }
     expect(broken).toEqual([])
-    expect(manual.get('index.html')).toMatch(/<main>.*href="clusters\.html/s)
+    expect(manual.get('index.html')).toMatch(/<main>.*href="guides-setup\.html/s)
   })
 
   // The renderer turns a link to a file outside the manual into plain text, so the test above misses it.
   it('has a file for every link in the Markdown sources', () => {
-    const links = findInFiles(['*.md', 'docs/*.md', 'bench/**/*.md'], /\]\((?!\w+:)([^)#\s]+)/g)
+    const links = findInFiles(['*.md', 'docs/**/*.md', 'bench/**/*.md'], /\]\((?!\w+:)([^)#\s]+)/g)
     expect(links).not.toEqual([])
     expect(links.filter(({ file, link }) => !existsSync(join(root, dirname(file), link)))).toEqual([])
   })
@@ -53,12 +53,12 @@ describe('links', () => {
   })
 
   it.each([
-    ['/settings', 'install.html#desktop-app'],
-    ['/c/id/backups', 'backups.html'],
-    ['/c/id/services/web/logs', 'monitoring.html#logs'],
-    ['/c/id/nodes/node1?tab=metrics', 'monitoring.html#metrics'],
-    ['/c/id/services/logs', 'services.html#change-a-service'],
-    ['/c/id/services/web/constructor', 'services.html#change-a-service'],
+    ['/settings', 'reference-install.html#desktop-app'],
+    ['/c/id/backups', 'guides-backups.html'],
+    ['/c/id/services/web/logs', 'reference-monitoring.html#logs'],
+    ['/c/id/nodes/node1?tab=metrics', 'reference-monitoring.html#metrics'],
+    ['/c/id/services/logs', 'reference-services.html#change-a-service'],
+    ['/c/id/services/web/constructor', 'reference-services.html#change-a-service'],
   ])('opens the topic of %s: %s', (route, link) => {
     expect(getManualUrl(route)).toBe(`/manual/${link}`)
   })
@@ -66,27 +66,31 @@ describe('links', () => {
   it('has every page that the interface and error messages name', () => {
     const links = findInFiles(
       ['src/**/!(*.test).{ts,tsx}'],
-      /(?:\/manual|(?<![/\w])docs)\/([\w-]+\.(?:html|md)(?:#[\w-]+)?)/g,
+      /(?:\/manual|(?<![/\w])docs)\/([\w/-]+\.(?:html|md)(?:#[\w-]+)?)/g,
     )
     expect(links).not.toEqual([])
-    expect(links.filter(({ link }) => !isInManual(link.replace('.md', '.html')))).toEqual([])
+    expect(links.filter(({ link }) => !isInManual(link.replace('/', '-').replace('.md', '.html')))).toEqual(
+      [],
+    )
   })
 })
 
-it("lists every page once in the navigation, in the groups of the README's index", () => {
+it('lists every page once in the navigation, in the groups of the index', () => {
   const groups = [
     ...String(manual.get('index.html')).matchAll(/<div role="group" aria-label="(.+?)">(.*?)<\/div>/g),
   ]
   expect(groups.map(([, title]) => title)).toEqual([
-    'Start',
-    'Everyday work',
-    'Data',
-    'Automation',
+    'Tutorial',
+    'Guides',
+    'Concepts',
+    'Troubleshooting',
     'Reference',
     'Contributing',
   ])
   const listed = groups.flatMap(([, , html = '']) => html.match(/[\w-]+(?=\.html")/g) ?? [])
-  const pages = globSync('docs/*.md', { cwd: root }).map((file) => basename(file, '.md'))
+  const pages = globSync('**/!(README).md', { cwd: join(root, 'docs') }).map((file) =>
+    file.replace(sep, '-').replace('.md', ''),
+  )
   expect(listed.toSorted()).toEqual([...pages, 'contributing'].toSorted())
 })
 
@@ -94,9 +98,9 @@ describe('search', () => {
   const index: ManualSection[] = JSON.parse(String(manual.get('search.json')))
 
   it.each([
-    ['backups', 'backups.html'],
-    ['Slack', 'alerts.html'],
-    ['rotate secret', 'services.html'],
+    ['backups', 'reference-backups.html'],
+    ['Slack', 'guides-monitor.html'],
+    ['rotate secret', 'reference-services.html'],
     ['lost quorum', 'recovery.html'],
   ])('ranks first for "%s": %s', (query, page) => {
     expect(searchManual(index, query)[0]?.url.split('#')[0]).toBe(page)
@@ -119,6 +123,7 @@ it('lists the licenses of both bundles verbatim, each package once', async ({ on
   const zod = '## zod - 4.6.7 (MIT)\n\nLicense of zod\n'
   for (const [file, text] of Object.entries({
     'README.md': '# Swarmdeck',
+    'docs/README.md': '# Manual',
     LICENSE: 'MIT',
     'scripts/manual/manual.css': '',
     'scripts/manual/manualSearch.ts': '',

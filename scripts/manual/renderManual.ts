@@ -1,4 +1,4 @@
-// Renders README.md, the pages in its index and the license texts as static pages under /manual, so that the manual works offline.
+// Renders README.md, the pages in the manual's index and the license texts as static pages under /manual, so that the manual works offline.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join, posix } from 'node:path'
 import { Marked } from 'marked'
@@ -27,6 +27,7 @@ interface PageGroup {
  * so both files exist by then.
  */
 const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
+const INDEX = 'docs/README.md'
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
@@ -61,8 +62,8 @@ export const manualPlugin = (root: string): Plugin => ({
 })
 
 export async function renderManual(root: string): Promise<Manual> {
-  const groups = readIndex(readFileSync(join(root, 'README.md'), 'utf8'))
-  const sources = ['README.md', ...groups.flatMap(({ links }) => links.map(({ source }) => source))]
+  const groups = readIndex(readFileSync(join(root, INDEX), 'utf8'))
+  const sources = ['README.md', INDEX, ...groups.flatMap(({ links }) => links.map(({ source }) => source))]
   const files = new Map<string, string | Buffer>()
   const addImage = (source: string): string => {
     const file = source.replace(/^docs\//, '')
@@ -77,21 +78,23 @@ export async function renderManual(root: string): Promise<Manual> {
       'search.js',
       (await transformWithOxc(readFileSync(script, 'utf8'), script, { tsconfig: false })).code,
     )
-    .set('search.json', JSON.stringify(topics.flatMap(toSections)))
+    .set(
+      'search.json',
+      JSON.stringify(topics.filter(({ file }) => file !== pageFile(INDEX)).flatMap(toSections)),
+    )
     .set('manual.css', readFileSync(join(root, 'scripts/manual/manual.css')))
 }
 
-/** Reads the index under the README's heading "Manual": one subheading for each group, and one table row for each page. */
-function readIndex(readme: string): PageGroup[] {
-  const index = readme.split(/^## /m).find((section) => /^Manual\s/.test(section)) ?? ''
+/** The index has one heading for each group, and one table row for each page. */
+function readIndex(index: string): PageGroup[] {
   return index
-    .split(/^### /m)
+    .split(/^## /m)
     .slice(1)
     .map((group) => ({
       title: group.slice(0, group.indexOf('\n')).trim(),
-      links: [...group.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, title = '', source = '']) => ({
+      links: [...group.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, title = '', href = '']) => ({
         title,
-        source,
+        source: posix.join(posix.dirname(INDEX), href),
       })),
     }))
 }
@@ -118,8 +121,16 @@ const toText = (html: string): string =>
     .replaceAll(/\s+/g, ' ')
     .trim()
 
-const pageFile = (source: string): string =>
-  source === 'README.md' ? 'index.html' : `${posix.basename(source, '.md').toLowerCase()}.html`
+/** All pages are in one folder: docs/guides/nfs.md becomes guides-nfs.html. */
+function pageFile(source: string): string {
+  if (source === 'README.md') return 'index.html'
+  if (source === INDEX) return 'contents.html'
+  return source
+    .replace(/^docs\//, '')
+    .replace('/', '-')
+    .replace(/\.md$/, '.html')
+    .toLowerCase()
+}
 
 const isRelative = (href: string): boolean => !URL.canParse(href) && !href.startsWith('#')
 

@@ -1,4 +1,4 @@
-// The screenshots for Getting started, with the servers, names and port that the guide uses.
+// The screenshots of the setup wizard and a template, with the servers and names that the manual uses.
 import type { FreshLab } from '../../e2e/lab/freshLab.ts'
 import { SetupPages } from '../../e2e/pages/setupPages.ts'
 import { longWait, type LabContext } from './labContext.ts'
@@ -37,7 +37,7 @@ export async function captureServerCheck({ page, machines, camera }: LabContext)
   await camera.take(page, 'setup-check', { narrow: true })
 }
 
-/** Needs the Overview of an empty swarm. In the demo swarm, the guide's name and port are taken. */
+/** Needs the Overview of an empty swarm. In the demo swarm, the stack's name and port are taken. */
 export async function captureTemplate({ page, camera }: LabContext): Promise<void> {
   const main = page.getByRole('main')
   await main.getByRole('link', { name: 'Deploy your first stack' }).click(longWait)

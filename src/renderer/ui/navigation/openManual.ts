@@ -2,8 +2,8 @@ import { matchClusterPage } from '../../api/clusterPages.ts'
 import { address } from '../../api/pageUrls.ts'
 
 function getManualTopic(url: string): string {
-  if (url.startsWith('/setup/')) return 'setup'
-  if (url.startsWith(address.settings)) return 'install#desktop-app'
+  if (url.startsWith('/setup/')) return 'guides/setup'
+  if (url.startsWith(address.settings)) return 'reference/install#desktop-app'
   const match = matchClusterPage(url)
   if (match === null) return 'getting-started'
   const { manual, manualByTab = {} } = match.page
@@ -12,7 +12,7 @@ function getManualTopic(url: string): string {
 
 /** @param url the route of a page, with its query string */
 export const getManualUrl = (url: string): string =>
-  `/manual/${getManualTopic(url).replace(/#|$/, '.html$&')}`
+  `/manual/${getManualTopic(url).replace('/', '-').replace(/#|$/, '.html$&')}`
 
 /** Opens the manual at the topic of the current page. */
 export function openManual(): void {
