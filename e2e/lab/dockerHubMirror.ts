@@ -4,7 +4,7 @@ import type { FreshLab } from './freshLab.ts'
 export const REGISTRY = 'registry.lab:5000'
 
 /** Also works on servers that have no Docker yet. */
-export async function useMirror(machines: FreshLab, nodes: readonly string[]): Promise<void> {
+export async function enableMirror(machines: FreshLab, nodes: readonly string[]): Promise<void> {
   const script = `sed -i 's|^{|{ "registry-mirrors": ["http://${REGISTRY}"],|' /etc/docker/daemon.json
 if command -v dockerd; then systemctl restart docker; fi`
   await Promise.all(nodes.map((node) => machines.exec(node, 'sh', '-ec', script)))

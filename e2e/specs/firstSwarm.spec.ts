@@ -6,7 +6,7 @@ import { backupManifest } from '../../src/shared/storage/backup.ts'
 import { expectSettled } from '../../src/testing/settled/expectSettled.ts'
 import { expect, test } from '../fixtures/machines.ts'
 import { connectToWindow } from '../fixtures/settled.ts'
-import { pushToMirror, REGISTRY, useMirror } from '../lab/dockerHubMirror.ts'
+import { pushToMirror, REGISTRY, enableMirror } from '../lab/dockerHubMirror.ts'
 import type { FreshLab } from '../lab/freshLab.ts'
 import { ActionDialog } from '../pages/actionDialog.ts'
 import { setUpBackups } from '../pages/backups.ts'
@@ -29,7 +29,7 @@ async function mirrorDockerHub(machines: FreshLab): Promise<void> {
   const substitutes = { nginx: 'web:1.0', busybox: 'web:1.0', postgres: 'postgres:17' } as const
   for (const name of ['nginx', 'busybox', 'postgres'] as const)
     await pushToMirror(machines, 'node1', `${REGISTRY}/${substitutes[name]}`, pinnedImage(name))
-  await useMirror(machines, NODES)
+  await enableMirror(machines, NODES)
 }
 
 test.use({ hosts: { hosts: 3, system: 'server' } })
