@@ -17,15 +17,12 @@ delete process.env['SEED']
 
 const run = new TestRun({ strict: true, packages: vmPackages })
 const jobs = [
-  {
-    ...fileJob(run, 'src/cli/stack/projectChanges.lab.ts', { grep: 'through 30 changes' }),
-    // The file is short but slow, so the usual estimate would start it too late.
-    estimatedSeconds: 1800,
-  },
+  // These files are short but slow, so the usual estimate would start them too late.
+  ...[
+    fileJob(run, 'src/cli/stack/projectChanges.lab.ts', { grep: 'through 30 changes' }),
+    ...testFiles().flatMap((file) => (partOf(file) === 'livedIn' ? fileJob(run, file) : [])),
+  ].map((job) => ({ ...job, estimatedSeconds: 1800 })),
   ...dataJobs(run),
-  ...testFiles()
-    .filter((file) => partOf(file) === 'livedIn')
-    .map((file) => fileJob(run, file)),
   fileJob(run, 'e2e/specs/tutorial.spec.ts'),
   fileJob(run, 'e2e/specs/firstSwarm.spec.ts'),
   fileJob(run, 'e2e/specs/stacks/composeProject.spec.ts'),
