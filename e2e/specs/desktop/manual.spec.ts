@@ -34,6 +34,6 @@ test('the manual opens at the topic of the page, and can be searched', async ({ 
     'Slack',
   )
   await topic.keyboard.press('Enter')
-  await expect(topic).toHaveURL(/\/alerts\.html#/)
+  await expect(topic).toHaveURL(/\/guides-monitor\.html#get-alerts/)
   await expect(topic.getByRole('article')).toBeVisible()
 })

@@ -79,15 +79,18 @@ test('a move back to the old copy’s node takes the newest files along', LAB, a
   await swarm.expectNewestData()
 })
 
-test('a drain is refused until the data has moved', LAB, async ({ livedIn: swarm }) => {
+test('a drain offers a move, and never starts a service on its old copy', LAB, async ({ livedIn: swarm }) => {
   const { screen, dialog } = swarm
   await swarm.run({ kind: 'service.move', service: 'shop_files', node: 'node2' })
   await swarm.writeNewData()
   await screen.goTo('nodes/node2')
   await screen.button('Drain…').click()
-  await swarm.expectRefusal('node.drain', /shop_files/)
+  await expect(dialog.warnings.filter({ hasText: 'shop_files' }).first()).toBeVisible(SLOW)
   await expect(dialog.button('Move shop_files…')).toBeVisible()
-  await swarm.cancel()
+  const drain = await swarm.accept('node.drain')
+  expect(await swarm.findNode('shop_files')).toBe('')
+  await swarm.undo(drain)
+  await swarm.accept('node.availability')
   await swarm.expectNewestData()
 })
 
