@@ -6,7 +6,7 @@ export const REGISTRY = 'registry.lab:5000'
 /** Also works on servers that have no Docker yet. */
 export async function enableMirror(machines: FreshLab, nodes: readonly string[]): Promise<void> {
   const script = `sed -i 's|^{|{ "registry-mirrors": ["http://${REGISTRY}"],|' /etc/docker/daemon.json
-if command -v dockerd; then systemctl restart docker; fi`
+if [ -e /var/run/docker.pid ]; then kill -HUP $(cat /var/run/docker.pid); fi`
   await Promise.all(nodes.map((node) => machines.exec(node, 'sh', '-ec', script)))
 }
 

@@ -4,11 +4,11 @@ import { expect } from '@playwright/test'
 import type { ActionInput, ActionKind } from '../../src/shared/actions/index.ts'
 import type { Client } from '../../src/shared/contract/index.ts'
 import type { Operation } from '../../src/shared/state/operation.ts'
+import { REGISTRY } from '../lab/dockerHubMirror.ts'
 import type { FreshLab } from '../lab/freshLab.ts'
 import { ActionDialog } from './actionDialog.ts'
 import type { Screen } from './cluster.ts'
 
-export const REGISTRY = 'registry.lab:5000'
 export const IMAGE = `${REGISTRY}/web:1.0`
 export const SLOW = { timeout: 120_000 }
 const PORTS = { shop_web: 8080, shop_files: 8081, notes_app: 8082 } as const

@@ -1,7 +1,8 @@
 // Accepts the presets of the dialogs that undo, clean up, upgrade or remove something.
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/livedIn.ts'
-import { IMAGE, REGISTRY, SLOW } from '../../pages/livedInSwarm.ts'
+import { IMAGE, SLOW } from '../../pages/livedInSwarm.ts'
+import { REGISTRY } from '../../lab/dockerHubMirror.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
 test.describe.configure({ timeout: 900_000 })
