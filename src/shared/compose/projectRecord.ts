@@ -20,7 +20,7 @@ export const NAMED_OVERRIDE_CHOICE = 'namedOverride'
 export const FILES_FOLDER_CHOICE = 'filesFolder'
 /** The ID of the choice whose `text` has the paths of `up --env-file`, one in each line. */
 export const ENV_FILES_CHOICE = 'envFiles'
-/** The ID of the choice that is `on` if the live revision's variables and env files replace the project's own. */
+/** The ID of the choice for `up --keep-env`. If it is `on`, a deploy uses the live revision's variables and env files. */
 export const KEEP_ENV_CHOICE = 'keepEnv'
 /** The ID of the choice that is `off` if the service must not get a generated health check. */
 export const portCheckChoiceId = (service: string): string => `services.${service}.portCheck`

@@ -89,7 +89,7 @@ export interface Proposal {
   readonly managesData?: boolean
   /** True if the action stops or starts a stack, and so maintains the labels of its services itself. */
   readonly managesStack?: boolean
-  /** Set by a deploy. A form tests its new shares earlier, because the result also decides about `nocopy`. */
+  /** True if the preflight must test newly mounted shares. Service forms run that test themselves, to choose `nocopy`. */
   readonly hasUntestedShares?: boolean
   /** True if the action creates missing host folders. */
   readonly mayCreateFolders?: boolean

@@ -69,7 +69,7 @@ const runRow = z.object({
   document: z.string(),
 })
 
-/** Null for a damaged run, which would otherwise fail the whole query. */
+/** SQL for a run's outcome. It returns NULL for invalid JSON, so that one damaged row does not fail the query. */
 const OUTCOME = "iif(json_valid(document), document ->> 'outcome', NULL)"
 const HAS_RESULT = `${OUTCOME} IN ('done', 'failed')`
 

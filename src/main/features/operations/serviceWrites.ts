@@ -96,7 +96,7 @@ export class ServiceWrites {
     }
   }
 
-  /** The preflight checks any other start. It skips the actions that manage data, and cannot foresee a restart. */
+  /** Checks the starts that the preflight misses: after this operation's own stop, or in an action that manages data. */
   async #checkRestart({ replacedSpec, body }: EngineRequest, { engine, signal }: Context): Promise<void> {
     if (replacedSpec?.Mode?.Replicated?.Replicas !== 0) return
     const after = rawSpec.parse(body)

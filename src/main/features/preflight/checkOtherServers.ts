@@ -52,7 +52,10 @@ const findHolder = (oneOffs: readonly OneOff[], server: DatabaseServer): OneOff 
 const adviseOnHolder = ({ Spec }: OneOff): string =>
   `Wait for the command, or end it with “docker service rm ${Spec.Name}”.`
 
-/** `swarmdeck run` cannot tell a temporary stop from a lasting one, so it may take the files after the preflight. */
+/**
+ * Throws AppError `volume.inUse` if a `swarmdeck run` task has mounted the database's files. Such a task can start
+ * after the preflight, while a backup or move has stopped the database.
+ */
 export async function assertCanRestart(
   spec: ServiceSpec,
   engine: Engine,

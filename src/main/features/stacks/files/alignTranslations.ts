@@ -67,7 +67,7 @@ export function alignTranslations({ ours: deployed, base, theirs }: Sides, compo
     const files = [...others, ...unversioned.files.filter(({ path }) => ours.compose.includes(path))]
     return { ours, base: { ...base, files }, unclear }
   }
-  // Since version 2, translations differ so little that keeping a deployed value is better than a conflict for each edit.
+  // The output of translator 2 and later barely differs, so treat any difference as an edit instead of a conflict.
   if (isSameTranslator || followsCompose(deployedRecord))
     return { ours: withRecord(ours), base: withRecord(base), unclear }
 

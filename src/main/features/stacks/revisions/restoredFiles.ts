@@ -17,7 +17,7 @@ export function hasOlderFiles(history: readonly StoredRevision[], volume: string
   return Boolean(current) && current !== saved
 }
 
-/** True from such a restore until the next deploy, which updates the files. */
+/** Whether older code was restored after the last deploy was requested. */
 export function hasRestoredFiles(history: readonly StoredRevision[]): boolean {
   const restoredAtMs = Math.max(0, ...history.map(({ stamps }) => stamps?.restoredAtMs ?? 0))
   return history.every(

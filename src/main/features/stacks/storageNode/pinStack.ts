@@ -79,7 +79,7 @@ export async function pinStack(
   return { source, storage, findings }
 }
 
-/** A pipeline's file or an earlier revision does not know a pin that was added since. Adds no other pins. */
+/** Adds each running service's pin to files that lack it, such as a pipeline's. Never pins a new service. */
 export function keepPins(
   { stack, source, file, live }: Pick<PinRequest, 'stack' | 'source' | 'file' | 'live'>,
   state: StorageState,
