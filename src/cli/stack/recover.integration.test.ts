@@ -144,6 +144,22 @@ test.each([
   expect(err).toMatch(/run the command above.*was not rolled back/s)
 })
 
+test.each([
+  ['elasticsearch', '[data:/data]', expect.stringContaining('db may have upgraded its data')],
+  ['memcached', '[]', undefined],
+])('a rollback after a new version of %s with the volumes %s', async (image, volumes, message) => {
+  const toStore = (tag: string) =>
+    `  db: { image: "${image}:${tag}", volumes: ${volumes}, restart: always }\nvolumes: { data: }`
+  const { run, write } = create('', toStore('8.17.0'))
+  await run('up', '1')
+  write('', toStore('9.0.0'))
+  const { rollback, err } = await run(UP, 'broken')
+  expect([rollback?.error?.message, rollback?.deploy?.state], err).toEqual([
+    message,
+    message ? undefined : 'converged',
+  ])
+})
+
 test('deploy takes the flag too, but not with --detach', async () => {
   const { run } = create()
   const line = 'deploy -c compose.yaml plain --rollback-on-failure'

@@ -1,4 +1,5 @@
 // After a failed deploy, prints the command that rolls it back, and runs that rollback if the user wants it.
+import { upgradesItsData } from '../../shared/databases/databasePorts.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
 import { asAppError } from '../../shared/rpc/dispatch.ts'
@@ -68,7 +69,7 @@ async function assertNoDatabaseDowngrade(
   const { members } = await client.stacks.get({ connectionId, stack }, { signal: startDeadline() })
   const changed = items.filter(({ fields }) => fields.some(({ name }) => name === 'image'))
   const found = members.find(
-    ({ name, database }) => database?.mount && changed.some((each) => each.name === name),
+    (member) => upgradesItsData(member) && changed.some(({ name }) => name === member.name),
   )
   if (found) throw new AppError('data.atRisk', `${found.name} may have upgraded its data for its new image.`)
 }

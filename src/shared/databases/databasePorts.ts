@@ -1,31 +1,34 @@
 // Recognizes database and cache services. The ports of such a service should stay private, and its replicas
 // do not share data.
 import type { Service } from '../model/swarm/service.ts'
-import { baseImageOf, databaseKindOf } from './databaseStorage.ts'
+import { dataStoreOf } from './databaseStorage.ts'
 
 type ImageAndLabels = Pick<Service, 'image' | 'labels'>
 
-/**
- * Data stores that `databaseKindOf` does not recognize. That function covers only the databases that have
- * special backup support.
- */
-const OTHER_IMAGES =
-  /(?:^|\/)(?:memcached|keydb|dragonfly|elasticsearch|opensearch|cassandra|scylla|clickhouse(?:-server)?|couchdb|influxdb|neo4j|arangodb|cockroach|etcd|mssql\/server)(?:[:@][^/]*)?$/
-export const BROKER_IMAGES =
-  /(?:^|[/-])(?:rabbitmq|kafka|redpanda|zookeeper|nats|mosquitto|emqx|activemq[\w-]*|pulsar)(?:[:@][^/]*)?$/
 /** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */
 export const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 
-export const isDatabaseImage = ({ image, labels }: ImageAndLabels): boolean =>
-  databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(baseImageOf(image, labels))
+/** A database, cache or broker. */
+export const isDataStoreImage = ({ image, labels }: ImageAndLabels): boolean =>
+  dataStoreOf(image, labels) !== undefined
+
+export function isDatabaseImage({ image, labels }: ImageAndLabels): boolean {
+  const store = dataStoreOf(image, labels)
+  return store !== undefined && !store.isBroker
+}
 
 /** False for a client that runs a database's image. */
-export const isDatabase = ({
-  image,
-  labels,
-  database,
-}: ImageAndLabels & Pick<Service, 'database'>): boolean =>
-  database !== undefined || OTHER_IMAGES.test(baseImageOf(image, labels))
+export const isDatabase = (service: ImageAndLabels & Pick<Service, 'database'>): boolean =>
+  service.database !== undefined ||
+  (isDatabaseImage(service) && dataStoreOf(service.image, service.labels)?.kind === undefined)
+
+/** Whether a new image may have upgraded the service's files, so that the previous image cannot read them. */
+export const upgradesItsData = (service: Service): boolean =>
+  service.database === undefined
+    ? isDataStoreImage(service) &&
+      dataStoreOf(service.image, service.labels)?.kind === undefined &&
+      service.data.written.length > 0
+    : service.database.mount !== null
 
 /**
  * Standard ports such as 5432 count for any image, because custom builds and connection poolers use them too.

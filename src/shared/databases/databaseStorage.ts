@@ -2,8 +2,9 @@
 import { z } from 'zod'
 import { BASE_IMAGE_LABEL } from './baseImage.ts'
 import { optionValue, runsOnlyClients, serverArgs, variableValue } from './databaseCommand.ts'
+import { DATA_STORES, findDataStore, type DataStore } from './dataStores.ts'
 import { versionOf } from './databaseEngines.ts'
-import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/data/databaseStorage.ts'
+import type { DatabaseKind, DatabaseStorage } from '../model/data/databaseStorage.ts'
 import { RUN_ONCE_LABEL, BEFORE_LABEL } from '../model/swarm/service.ts'
 import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
 
@@ -15,22 +16,6 @@ import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
  */
 export const backupLabel = 'swarmdeck.backup'
 
-/**
- * Database images that are backed up with a dump. The last segment of the image name must match exactly,
- * because exporters and admin tools have similar names.
- */
-const DUMPED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
-  postgres: ['postgres', 'postgis', 'pgvector', 'pgvecto-rs'],
-  mysql: ['mysql', 'mariadb'],
-  mongodb: ['mongo'],
-  redis: ['redis', 'redis-stack', 'redis-stack-server', 'valkey'],
-}
-const COPIED_IMAGES: Readonly<Record<DatabaseKind, readonly string[]>> = {
-  postgres: ['postgresql', 'postgresql-repmgr', 'timescaledb', 'timescaledb-ha'],
-  mysql: ['mysql-server', 'mariadb-galera', 'percona', 'percona-server'],
-  mongodb: ['mongodb', 'mongodb-community-server', 'percona-server-mongodb'],
-  redis: [],
-}
 /**
  * Docker Hub accounts that publish official database images or variants of them. This list does not apply to
  * other registries, which may mirror the official images under any account name.
@@ -53,20 +38,24 @@ export function baseImageOf(
   return base && databaseKindOf(image, {}) === null ? base : image
 }
 
-/** Detects the database kind from the label or image name, even if the database is not backed up with a dump. */
-export function databaseKindOf(image: string, labels: Readonly<Record<string, string>>): DatabaseKind | null {
-  const name = nameOf(baseImageOf(image, labels))
-  return (
-    databaseKind.options.find((kind) => kind === labels[backupLabel]) ??
-    databaseKind.options.find(
-      (kind) => DUMPED_IMAGES[kind].includes(name) || COPIED_IMAGES[kind].includes(name),
-    ) ??
-    null
-  )
+/** Recognizes a service by its image, the image that it was built from, or a label that names its kind. */
+export function dataStoreOf(image: string, labels: Readonly<Record<string, string>>): DataStore | undefined {
+  const store = findDataStore(baseImageOf(image, labels))
+  const label = labels[backupLabel]
+  return label === undefined || label === store?.kind
+    ? store
+    : (DATA_STORES.find(({ kind }) => kind === label) ?? store)
 }
 
+/** Also returns the kind of a database that is not backed up with a dump. */
+export const databaseKindOf = (
+  image: string,
+  labels: Readonly<Record<string, string>>,
+): DatabaseKind | null => dataStoreOf(image, labels)?.kind ?? null
+
 function isKnownImage(kind: DatabaseKind, image: string): boolean {
-  if (!DUMPED_IMAGES[kind].includes(nameOf(image)) || OTHER_VENDOR.test(image)) return false
+  const store = findDataStore(image)
+  if (store?.kind !== kind || !store.isDumped || OTHER_VENDOR.test(image)) return false
   const [first = '', second] = image.replace(/^(?:index\.)?docker\.io\//, '').split('/')
   return second === undefined || /[.:]|^localhost$/.test(first) || HUB_ACCOUNT.test(first)
 }
@@ -142,7 +131,8 @@ const isBitnami = ({ image, targets }: ServerSettings): boolean =>
  * mount.
  */
 function postgresMajor({ image, env, targets }: ServerSettings): number {
-  const isVersioned = [...DUMPED_IMAGES.postgres, 'timescaledb'].includes(nameOf(image))
+  const { isPostgres, isExtension } = findDataStore(image)?.versioning ?? {}
+  const isVersioned = isPostgres && (!isExtension || /pg\d/.test(image))
   const version = variableValue(env, 'PG_MAJOR') ?? (isVersioned ? versionOf('postgres', image) : null)
   const major = parseInt(version ?? '', 10)
   if (major >= 9) return major

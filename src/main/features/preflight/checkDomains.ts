@@ -2,7 +2,7 @@
 import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
 import { readAppRecord, readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
-import { BROKER_IMAGES, isDatabaseImage } from '../../../shared/databases/databasePorts.ts'
+import { isDataStoreImage } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { findRoutes, hostAndPath } from '../../../shared/network/siteCheckUrls.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
@@ -111,7 +111,7 @@ export const checkPrivateNetwork: Check = (services, facts) =>
       return []
     const exposed = listServicesAfter(services, facts)
       .filter((each) => each.stack === network.stack && each.networks.some((id) => isNetwork(id)))
-      .flatMap((each) => (isDatabaseImage(each) || BROKER_IMAGES.test(each.image) ? each.name : []))
+      .flatMap((each) => (isDataStoreImage(each) ? each.name : []))
     if (exposed.length === 0) return []
     const problem = warning(
       'plan.privateNetwork',

@@ -1,4 +1,7 @@
 import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
+import { isDatabase } from '../../../shared/databases/databasePorts.ts'
+import { dataStoreOf } from '../../../shared/databases/databaseStorage.ts'
+import { DATA_STORES } from '../../../shared/databases/dataStores.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
 import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
@@ -98,45 +101,19 @@ export const describeStaleFile = ({ kind, to, existing }: RotationPlan, stack: s
       : `Set “external: true” and “name: ${to}” on this ${kind}. Otherwise, the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
   ] as const
 
-const DATABASES = [
-  {
-    title: 'PostgreSQL',
-    image: /postg|pgvector|timescale/i,
-    variable: /^POSTGRES/,
-    command: '\\password in psql',
-  },
-  {
-    title: 'MariaDB',
-    image: /maria/i,
-    variable: /^MARIADB/,
-    command: 'ALTER USER … IDENTIFIED BY … in mariadb',
-  },
-  { title: 'MongoDB', image: /mongo/i, variable: /^MONGO/, command: 'db.changeUserPassword() in mongosh' },
-  {
-    title: 'MySQL',
-    image: /mysql|percona/i,
-    variable: /^MYSQL/,
-    command: 'ALTER USER … IDENTIFIED BY … in mysql',
-  },
-  {
-    title: 'SQL Server',
-    image: /mssql/i,
-    variable: /^MSSQL/,
-    command: 'ALTER LOGIN … WITH PASSWORD = … in sqlcmd',
-  },
-]
-
 /**
  * A database reads its password file only when it is first initialized, so rotating the secret does not
  * change the database's password.
  */
 function describeLockout(
   { kind, affected, existing }: RotationPlan,
-  { facts }: RotationContext,
+  { services, facts }: RotationContext,
 ): Consequence[] {
   if (kind === 'config') return []
   const byImage = affected.flatMap(({ id, name }) => {
-    const engine = DATABASES.find(({ image }) => image.test(facts.get(id)?.image ?? ''))
+    const service = services.get(id)
+    const engine =
+      service && isDatabase(service) ? dataStoreOf(service.image, service.labels)?.password : undefined
     return engine === undefined ? [] : { name, engine }
   })
   // Clients use the same variables as the database, so the variables count only if no image is known.
@@ -145,7 +122,9 @@ function describeLockout(
       ? byImage
       : affected.flatMap(({ id, name }) => {
           const files = facts.get(id)?.env.filter((each) => /^\w*PASS\w*_FILE=/.test(each)) ?? []
-          const engine = DATABASES.find(({ variable }) => files.some((each) => variable.test(each)))
+          const engine = DATA_STORES.find(({ password }) =>
+            files.some((each) => password?.variable.test(each)),
+          )?.password
           return engine === undefined ? [] : { name, engine }
         })
   if (databases.length === 0) return []

@@ -4,6 +4,7 @@ import { service } from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { z } from 'zod'
 import type { ObjectUser, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { summarizeSpec } from '../services/specSummary.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { replaceReferences } from './rotateSecretOrConfig.ts'
@@ -109,11 +110,15 @@ describe('a rotation', () => {
 
   it('warns first that the clients of a database lose access, and changes the button', () => {
     const plan = planRotation(rotate('db'), [secret('db', [user('shop_db'), user('shop_web')])])
-    const preview = (ContainerSpec: object) =>
-      rotationPreview(plan, {
-        services: new Map(),
-        facts: new Map([['id-shop_db', summarizeSpec({ TaskTemplate: { ContainerSpec } })]]),
+    const preview = (ContainerSpec: object) => {
+      const Spec = { Name: 'shop_db', TaskTemplate: { ContainerSpec } }
+      return rotationPreview(plan, {
+        services: new Map([
+          ['id-shop_db', normalizeService({ ID: 'id-shop_db', Version: { Index: 1 }, Spec })],
+        ]),
+        facts: new Map([['id-shop_db', summarizeSpec(Spec)]]),
       })
+    }
     const postgres = preview({ Image: 'postgres:17' })
     expect(postgres).toMatchObject({ confirm: 'Rotate anyway', destructive: true })
     expect(postgres.consequences.slice(0, 2)).toMatchObject([
@@ -129,7 +134,16 @@ describe('a rotation', () => {
       tone: 'bad',
       text: 'MySQL will reject the new password until you also set it there.',
     })
-    expect(preview({ Image: 'nginx' })).toMatchObject({ confirm: 'Rotate db', destructive: false })
+    for (const Image of ['paradedb/paradedb:latest-pg17', 'mcr.microsoft.com/mssql/server:2022-latest'])
+      expect(preview({ Image }), Image).toMatchObject({ confirm: 'Rotate anyway' })
+    for (const client of [
+      { Image: 'nginx' },
+      { Image: 'postgrest/postgrest' },
+      { Image: 'prom/mysqld-exporter' },
+      { Image: 'mongo-express' },
+      { Image: 'postgres:17', Args: ['pg_dump', '-h', 'db'] },
+    ])
+      expect(preview(client), client.Image).toMatchObject({ confirm: 'Rotate db', destructive: false })
   })
 
   it.each([

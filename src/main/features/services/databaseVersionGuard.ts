@@ -1,12 +1,19 @@
 // Prevents updating a database to an image that may be incompatible with its data files.
 import { z } from 'zod'
 import {
+  engines,
   formatMajorVersion,
   majorOf,
   missingVersionMessage,
 } from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import { baseImageOf, databaseKindOf, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import { findDataStore, type Versioning } from '../../../shared/databases/dataStores.ts'
+import {
+  baseImageOf,
+  databaseKindOf,
+  databaseStorage,
+  dataStoreOf,
+} from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
@@ -59,64 +66,14 @@ export function checkManagedVersion(before: RawSpec, after: RawSpec, isRollback:
   )
 }
 
-interface Versioning {
-  /** The number of components in the major version: 1 for PostgreSQL 17, or 2 for MySQL 8.4. */
-  readonly majorParts: 1 | 2
-  /** The first release with a one-part major version. For PostgreSQL this is 10, which followed 9.6. */
-  readonly twoPartsBefore?: number
-  /** An example tag for error messages. */
-  readonly example: string
-  readonly isPostgres?: true
-  /** True if the tag starts with the extension's version instead of the database's, as in `0.8.1-pg17`. */
-  readonly isExtension?: true
-}
-
-const POSTGRES: Versioning = { majorParts: 1, twoPartsBefore: 10, example: '17', isPostgres: true }
-const POSTGRES_EXTENSION: Versioning = { ...POSTGRES, example: 'pg17', isExtension: true }
-/**
- * For MySQL, MariaDB and MongoDB, the first two numbers count as the major version, because an upgrade such
- * as 8.0 to 8.4 changes the data format.
- */
-const MYSQL: Versioning = { majorParts: 2, example: '8.4' }
-const MARIADB: Versioning = { majorParts: 2, example: '11.8' }
-const VERSIONING_BY_KIND = {
-  postgres: POSTGRES,
-  mysql: MYSQL,
-  mariadb: MARIADB,
-  mongodb: { majorParts: 2, example: '8.0' },
-  redis: { majorParts: 1, example: '8' },
-} as const satisfies Record<string, Versioning>
-
-/**
- * Versioning rules by image path. They cover databases that `databaseKindOf` does not recognize, and
- * images with a different tag format.
- */
-const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
-  [/\/(?:timescaledb|paradedb)$/, { ...POSTGRES_EXTENSION, example: 'latest-pg17' }],
-  [/\/(?:pgvector|pgvecto-rs|vchord-postgres|timescaledb-ha)$/, POSTGRES_EXTENSION],
-  [/\/citus$/, { ...POSTGRES_EXTENSION, example: 'VERSION-pg17' }],
-  [/\/postgis$/, { ...POSTGRES, example: '17-3.5' }],
-  [/\/(?:pgautoupgrade|pgrouting|percona-distribution-postgresql)$/, POSTGRES],
-  [/\/mariadb(?:-galera)?$/, MARIADB],
-  [/\/percona-xtradb-cluster$/, MYSQL],
-  [/\/(?:elasticsearch|opensearch|influxdb|couchdb|keydb)$/, { majorParts: 1, example: 'MAJOR.MINOR.PATCH' }],
-  // Before Neo4j 5, each minor release changed the data format, so those releases count as major versions.
-  [/\/neo4j$/, { majorParts: 1, twoPartsBefore: 5, example: '5.26' }],
-  [/\/(?:cassandra|scylla|clickhouse(?:-server)?|arangodb)$/, { majorParts: 2, example: 'MAJOR.MINOR' }],
-  [/\/cockroach$/, { majorParts: 2, example: 'v25.4.1' }],
-  [/\/mssql\/server$/, { majorParts: 1, example: '2022-latest' }],
-]
-
 function findVersioning(spec: RawSpec, image: string): Versioning | null {
   const isClient =
     databaseKindOf(baseImageOf(imageOf(spec), labelsOf(spec)), {}) !== null && databaseStorage(spec) === null
   if (isClient) return null
-  const path = `/${parseImage(image).path}`
-  const kind = engineOf(spec) ?? databaseKindOf(image, labelsOf(spec))
-  return (
-    VERSIONING_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ??
-    (kind === null ? null : VERSIONING_BY_KIND[kind])
-  )
+  const engine = engineOf(spec)
+  const store =
+    findDataStore(image) ?? dataStoreOf(engine ? engines[engine].repository : image, labelsOf(spec))
+  return store?.versioning ?? null
 }
 
 /**

@@ -108,16 +108,27 @@ test.each([
   expect(service.Spec).toBe(specs.at(-1))
 })
 
-test('does not roll back a database, which may have upgraded its files', async () => {
-  const { database } = normalizeService({
-    ID: 'web',
-    Version: { Index: 1 },
-    Spec: { ...specOf('a'), TaskTemplate: { ContainerSpec: { Image: 'postgres:17' } } },
-  })
-  const { service, deploy, rollBack } = await prepare(specOf('a'), { database })
+const prepareStore = (Image: string, Mounts: object[]) => {
+  const Spec = { ...specOf('a'), TaskTemplate: { ContainerSpec: { Image, Mounts } } }
+  return prepare(specOf('a'), normalizeService({ ID: 'web', Version: { Index: 1 }, Spec }))
+}
+
+test.each(['postgres:17', 'elasticsearch:9.0.0', 'neo4j:5', 'rabbitmq:4'])(
+  'does not roll back %s, which may have upgraded its files',
+  async (image) => {
+    const { service, deploy, rollBack } = await prepareStore(image, [
+      { Type: 'volume', Source: 'data', Target: '/data' },
+    ])
+    deploy(specOf('b'))
+    await expect(rollBack(signal)).rejects.toThrow('None of the changed services can be rolled back safely.')
+    expect(service.Spec).toEqual(specOf('b'))
+  },
+)
+
+test('rolls back a cache without files', async () => {
+  const { deploy, rollBack } = await prepareStore('memcached:1', [])
   deploy(specOf('b'))
-  await expect(rollBack(signal)).rejects.toThrow('None of the changed services can be rolled back safely.')
-  expect(service.Spec).toEqual(specOf('b'))
+  expect(await rollBack(signal)).toEqual(['web'])
 })
 
 test('rolls back a service that was pinned for the duration of the deploy', async () => {

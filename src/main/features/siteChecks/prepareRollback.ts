@@ -1,6 +1,7 @@
 // Rolls back the services that an automatic deploy changed. The rollback is skipped if it could harm data or
 // restore the wrong version.
 import { isDeepStrictEqual } from 'node:util'
+import { upgradesItsData } from '../../../shared/databases/databasePorts.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -33,7 +34,7 @@ export async function prepareRollback(
   // Exclude jobs and databases. A rollback would run a job again. A database may already have upgraded its
   // data files.
   const ids = services
-    .filter((each) => !runsToCompletion(each) && each.database === undefined)
+    .filter((each) => !runsToCompletion(each) && each.database === undefined && !upgradesItsData(each))
     .map(({ id }) => id)
   const read = async (signal: AbortSignal) =>
     ids.length === 0

@@ -2,7 +2,7 @@
 // `postgres:latest` can move to a version that cannot read the data.
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { optionFix } from '../../../../shared/fix.ts'
-import { BROKER_IMAGES, isDatabaseImage } from '../../../../shared/databases/databasePorts.ts'
+import { isDataStoreImage } from '../../../../shared/databases/databasePorts.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
@@ -31,7 +31,7 @@ export function listHeldImages(
   const lastImages = history.find(({ revision }) => revision.outcome === 'converged')?.document.images
   return services.flatMap(({ key, name, spec }): HeldImage | [] => {
     const tag = imageOf(spec)
-    const hasData = isDatabaseImage({ image: tag, labels: spec.Labels ?? {} }) || BROKER_IMAGES.test(tag)
+    const hasData = isDataStoreImage({ image: tag, labels: spec.Labels ?? {} })
     if (!hasData || tag.includes('@') || key in record.builds || record.alwaysPulled.includes(key)) return []
     const current = live.services.find((each) => each.name === name)
     const image = current ? imageOf(current.spec) : (lastImages?.[name] ?? '')

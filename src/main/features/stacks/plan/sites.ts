@@ -6,7 +6,7 @@ import {
 } from '../../../../shared/compose/projectRecord.ts'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { readBeforeCommands } from '../../../../shared/compose/beforeCommands.ts'
-import { BROKER_IMAGES, isDatabaseImage, isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
+import { isDataStoreImage, isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { findStartFirstObstacles } from '../../../../shared/swarm/placement.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -41,8 +41,7 @@ export const takesDefaults = ({ key, spec }: ProjectService, { record }: UpdateF
   Boolean(record && (spec.Mode?.Replicated ?? spec.Mode?.Global)) &&
   record?.origin !== 'conversion' &&
   !runsOnce(spec) &&
-  !isDatabaseImage(toImage(spec)) &&
-  !BROKER_IMAGES.test(imageOf(spec)) &&
+  !isDataStoreImage(toImage(spec)) &&
   !record?.builtBrokers.includes(key)
 
 /** A command before a release must find its database ready. Swarm can tell that only from a health check. */

@@ -1,9 +1,8 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
 import {
-  BROKER_IMAGES,
   DATABASE_PORT_RISK,
-  isDatabaseImage,
+  isDataStoreImage,
   isDatabasePort,
 } from '../../../../../shared/databases/databasePorts.ts'
 import { expandVariables, imageOf, type RuleContext } from '../ruleContext.ts'
@@ -218,7 +217,7 @@ export function adaptEndpoints(services: readonly RuleContext[]): void {
 
 function proposeDnsrr(context: RuleContext): void {
   const image = findBuiltDatabase(context) ?? imageOf(context)
-  if (!isDatabaseImage({ image, labels: {} }) && !BROKER_IMAGES.test(image)) return
+  if (!isDataStoreImage({ image, labels: {} })) return
   if (hasKey(mapIn(context.node, 'deploy'), 'endpoint_mode')) return
   const { on } = context.propose({
     key: 'deploy',

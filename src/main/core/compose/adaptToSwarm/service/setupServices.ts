@@ -1,6 +1,6 @@
 // Chooses the restart policy of a service that has none. Compose leaves an exited container stopped, but Swarm
 // restarts it, so a setup service would repeat its work.
-import { BROKER_IMAGES, isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
+import { isDataStoreImage } from '../../../../../shared/databases/databasePorts.ts'
 import {
   ensureMap,
   hasKey,
@@ -75,7 +75,7 @@ function isServer(context: RuleContext): boolean {
     (has('healthcheck') && !/"disable":"true|"NONE"/.test(readText(context, ['healthcheck']))) ||
     readText(context, ['network_mode']).includes('host') ||
     /traefik\.|"caddy|docker\.sock/.test(readText(context, ['labels', 'deploy', 'volumes'])) ||
-    ((isDatabaseImage({ image, labels: {} }) || BROKER_IMAGES.test(image)) && !isClient)
+    (isDataStoreImage({ image, labels: {} }) && !isClient)
   )
 }
 

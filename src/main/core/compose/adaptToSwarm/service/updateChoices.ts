@@ -7,7 +7,8 @@ import {
   portCheckChoiceId,
   type ProjectRecord,
 } from '../../../../../shared/compose/projectRecord.ts'
-import { BROKER_IMAGES, isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
+import { findDataStore } from '../../../../../shared/databases/dataStores.ts'
+import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import {
   hasKey,
   mapIn,
@@ -73,7 +74,7 @@ function readProxyConfig(context: RuleContext): string {
 }
 
 export const runsBroker = (context: RuleContext): boolean =>
-  BROKER_IMAGES.test(readStages(context)?.baseImage ?? imageOf(context))
+  findDataStore(readStages(context)?.baseImage ?? imageOf(context))?.isBroker === true
 
 export function proposeUpdateChoices(context: RuleContext): void {
   const { node, stack } = context
