@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { toSocketPath } from '../shared/text/localPath.ts'
 import { createEngineServer } from './http/server.ts'
-import { startSimulation, type SimulationOptions } from './simulation.ts'
+import { startSimulation, type Simulation, type SimulationOptions } from './simulation.ts'
 
 export interface DemoEngineOptions extends Omit<SimulationOptions, 'now'> {
   /** Default: a socket in a new private folder, or a named pipe with a random name on Windows. */
@@ -14,6 +14,7 @@ export interface DemoEngineOptions extends Omit<SimulationOptions, 'now'> {
 
 export interface DemoEngine {
   readonly socketPath: string
+  readonly cluster: Simulation['cluster']
   close(): Promise<void>
 }
 
@@ -55,7 +56,7 @@ export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoE
     })
     await socket.remove()
   }
-  return { socketPath: socket.path, close: () => (closing ??= close()) }
+  return { socketPath: socket.path, cluster: simulation.cluster, close: () => (closing ??= close()) }
 }
 
 async function prepareSocketPath(

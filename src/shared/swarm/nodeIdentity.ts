@@ -16,10 +16,13 @@ export const replaces = (node: SwarmNode, old: SwarmNode): boolean =>
 export const findRejoinedNode = (oldId: string, nodes: Iterable<SwarmNode>): SwarmNode | undefined =>
   [...nodes].find(({ formerEntries }) => formerEntries?.some(({ id, hasData }) => id === oldId && hasData))
 
+/** Docker ignores case when it matches a constraint. */
+export const hostnameKey = ({ hostname }: SwarmNode): string => hostname.toLowerCase()
+
 /** The hostname, which outlasts a rejoin. If another server has the same hostname, the node ID. */
 export const nodeReference = (node: SwarmNode, nodes: Nodes): string =>
   [...nodes.values()].every(
-    (other) => other.id === node.id || other.hostname !== node.hostname || replaces(node, other),
+    (other) => other.id === node.id || hostnameKey(other) !== hostnameKey(node) || replaces(node, other),
   )
     ? node.hostname
     : node.id
@@ -28,6 +31,10 @@ export const constraintFor = (node: SwarmNode, nodes: Nodes): string =>
   nodeReference(node, nodes) === node.hostname && /^[\w.-]+$/.test(node.hostname)
     ? `node.hostname==${node.hostname}`
     : `node.id==${node.id}`
+
+/** The constraint as a stack file usually spells it. */
+export const suggestPin = (node: SwarmNode, nodes: readonly SwarmNode[]): string =>
+  constraintFor(node, new Map(nodes.map((each) => [each.id, each]))).replace('==', ' == ')
 
 /** Finds a node by its ID, its hostname, or the ID that it had before it rejoined. */
 export function resolveNode(reference: string, nodes: Nodes): SwarmNode | undefined {

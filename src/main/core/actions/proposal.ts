@@ -45,6 +45,14 @@ export interface ProposedService {
         readonly orphans: ReadonlyArray<{ readonly name: string; readonly spec: ServiceSpec }>
       }
     | undefined
+  /** Set if a new service takes the place of a removed service from the stack's last successful revision. */
+  readonly predecessor?:
+    | {
+        readonly spec: ServiceSpec
+        /** The variables whose value has changed since, or that name a secret whose value has. */
+        readonly changedVariables: readonly string[]
+      }
+    | undefined
   /** Volumes and host folders that the action replaces on purpose. */
   readonly replacedVolumes?: readonly string[]
   /**

@@ -6,7 +6,7 @@ import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
 import { checkBrokerHostname } from './checkBrokerHostname.ts'
 import { checkContainerFiles } from './checkContainerFiles.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
-import { checkDatabasePassword } from './checkDatabasePassword.ts'
+import { checkDatabasePassword, checkDatabaseVariables } from './checkDatabasePassword.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkFirewall } from './checkFirewall.ts'
 import { checkImage, checkStaleDigest } from './checkImage.ts'
@@ -21,6 +21,7 @@ import {
   checkRoutingMesh,
   checkUnpinnedPorts,
 } from './checkPorts.ts'
+import { checkRemovedStack } from './checkRemovedStack.ts'
 import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
@@ -47,6 +48,7 @@ export const CHECKS: readonly Check[] = [
   checkOtherServers,
   checkDatabaseMount,
   checkDatabasePassword,
+  checkDatabaseVariables,
   checkBrokerHostname,
   checkAnonymousVolumes,
   checkContainerFiles,
@@ -54,6 +56,7 @@ export const CHECKS: readonly Check[] = [
   checkDataLocation,
   checkUnmountedData,
   checkRenamedData,
+  checkRemovedStack,
   checkEmptiedMounts,
   checkHiddenFiles,
   checkSplitFolders,

@@ -73,6 +73,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     standaloneVolumes: inspection.standaloneVolumes,
     allServices: live.services,
     nodes,
+    tasks: state.tasks,
   })
   const volumeFiles = await planFolders(
     { volumes: volumes.items, services },
@@ -94,6 +95,7 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
     folderUpdates: volumeFiles.updates,
     services: volumeFiles.services.map((each) => ({
       ...each,
+      predecessor: observed.predecessors.get(each.name),
       unfilledVolumes: volumeFiles.unfilled.get(each.name),
       ...(record && {
         project: {

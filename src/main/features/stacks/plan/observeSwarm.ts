@@ -16,6 +16,7 @@ import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 import { checkSharePasswords } from './findMountProblems.ts'
 import { listNetworkNames } from './findNetworkConflicts.ts'
+import { findPredecessors } from './findPredecessors.ts'
 import { findHeldUpdates, listHeldImages } from './heldImages.ts'
 import { lookUpImages } from './lookUpImages.ts'
 import { toDockerService } from './planServices.ts'
@@ -64,7 +65,12 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     .map(({ spec }) => imageOf(spec))
     // The lookup shows whether a held image is outdated, and whether new registry credentials work.
     .concat(resolveImage === 'always' ? held.map(({ tag }) => tag) : [])
-  const volumeNames = findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)
+  const predecessors = findPredecessors(requests, deps, options)
+  const volumeNames = findDesiredVolumes([
+    ...requests.services,
+    ...stackServices,
+    ...predecessors.values(),
+  ]).map(({ name }) => name)
   // A routine deploy must not contact every node only for networks that its services already use.
   const checksNetworks =
     volumeNames.length + ports.length > 0 ||
@@ -90,6 +96,7 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     ports,
     live,
     stackServices,
+    predecessors,
     liveRevisions: findLiveRevisions(deps.history, live, stack, deps.scaledByLoad),
     state,
     nodes,

@@ -22,7 +22,7 @@ import type { ImageWork } from '../build/planBuiltImages.ts'
 
 export interface DesiredService extends Pick<
   ProposedService,
-  'reusesImage' | 'canKeepImage' | 'unfilledVolumes' | 'project'
+  'reusesImage' | 'canKeepImage' | 'unfilledVolumes' | 'project' | 'predecessor'
 > {
   /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
   readonly defersCredentials?: boolean

@@ -199,6 +199,7 @@ export function proposeDeploy(
         canKeepImage,
         unfilledVolumes: each.unfilledVolumes,
         project: each.project,
+        predecessor: each.predecessor,
       }),
     ),
   }

@@ -6,6 +6,7 @@ import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
 import type { StandaloneVolume } from './inspectNodes.ts'
+import { sampleTask } from '../../../../testing/state/samples.ts'
 import { planVolumes, type VolumePlanContext } from './planVolumes.ts'
 
 const node = (hostname: string): SwarmNode => ({
@@ -203,6 +204,19 @@ describe('a volume declared in the files', () => {
       hostPaths: new Map(nodes.map(({ id }) => [id, new Map([['/srv/a', info]])])),
     })
     expect(findings.filter(({ code }) => code === 'plan.dataStays')).toHaveLength(count)
+  })
+
+  it('is pinned to the node that runs its service, by ID if another node has that hostname', () => {
+    const single = { ...spec('shop_data', { Labels: stackLabels }), Mode: {} }
+    const task = sampleTask({ serviceId: 'shop_web', nodeId: 'id-node2', phase: 'running' })
+    const context = {
+      desired: [service(single, live('shop_web', single))],
+      nodeVolumes: volumeOn('shop_data', local, 'node1', 'node2'),
+      tasks: new Map([[task.id, task]]),
+    }
+    expect(plan(context).findings[0]?.hint).toContain('node.hostname == node2')
+    const withNamesake = [...nodes, { ...node('node2'), id: 'id-other' }]
+    expect(plan({ ...context, nodes: withNamesake }).findings[0]?.hint).toContain('node.id == id-node2')
   })
 
   it('is kept on a node that already has it', () => {

@@ -6,8 +6,10 @@ import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding, PlanItem, PlanVolume } from '../../../../shared/model/swarm/stack.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { findCopyDigest } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import { suggestPin } from '../../../../shared/swarm/nodeIdentity.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
@@ -25,6 +27,7 @@ export interface VolumePlanContext extends Pick<NodeInspection, 'hostPaths'>, Ea
   /** All current services of the stack. */
   readonly live: readonly LiveService[]
   readonly nodeVolumes: VolumesByNode
+  readonly tasks?: ReadonlyMap<string, Task>
 }
 
 type Planned = { readonly items: PlanItem[]; readonly findings: PlanFinding[] }
@@ -86,7 +89,7 @@ export const listUnpinnedPaths = (services: readonly NamedSpec[], nodes: readonl
 /** Warns if a replicated service writes local data, which a task would leave behind if it moved to another node. */
 function findUnpinnedData(
   service: DesiredService,
-  { nodeVolumes, hostPaths, nodes }: VolumePlanContext,
+  { nodeVolumes, hostPaths, nodes, tasks }: VolumePlanContext,
 ): PlanFinding[] {
   if (!canMove(service, nodes)) return []
   const { name, spec } = service
@@ -112,20 +115,26 @@ function findUnpinnedData(
     .flatMap((mount) => {
       // The preflight reports a volume that only excluded nodes have.
       const candidates = isHostPath(mount.location) && !findNode(mount, 'data') ? nodes : eligible
-      const hostnames = candidates
-        .filter(({ id }) => findCopy(mount, id, found) === 'data')
-        .map(({ hostname }) => hostname)
-      return hostnames.length === 0 ? [] : { source: mount.source, hostnames }
+      const holders = candidates.filter(({ id }) => findCopy(mount, id, found) === 'data')
+      return holders.length === 0 ? [] : { source: mount.source, holders }
     })
+  // Other nodes may have old copies of the data that the service uses.
+  const running = [...(tasks?.values() ?? [])].filter(
+    ({ serviceId, phase }) => serviceId === service.live?.id && phase === 'running',
+  )
+  const preferred = existing?.holders ?? eligible
   const location =
-    existing?.hostnames[0] ??
-    (local.flatMap((mount) => findNode(mount, 'data') ?? [])[0] ?? eligible[0])?.hostname
+    preferred.find(({ id }) => running.some(({ nodeId }) => nodeId === id)) ??
+    existing?.holders[0] ??
+    local.flatMap((mount) => findNode(mount, 'data') ?? [])[0] ??
+    eligible[0]
+  if (location === undefined) return []
   const singleTaskMessage =
     existing === undefined
       ? `If ${name} moves to another node, its data in ${volumes} will be left behind.`
-      : existing.hostnames.length === 1
-        ? `${name} may start without its existing data, because only ${location} has the data in ${existing.source}.`
-        : `${name} may start without its current data, because ${formatList(existing.hostnames)} each have their own data in ${existing.source}.`
+      : existing.holders.length === 1
+        ? `${name} may start without its existing data, because only ${location.hostname} has the data in ${existing.source}.`
+        : `${name} may start without its current data, because ${formatList(existing.holders.map(({ hostname }) => hostname))} each have their own data in ${existing.source}.`
   return [
     {
       severity: 'warning',
@@ -134,7 +143,7 @@ function findUnpinnedData(
         replicas === 1
           ? singleTaskMessage
           : `The ${replicas} tasks of ${name} may run on different nodes, and each node will keep separate data in ${volumes}.`,
-      hint: `Pin the service to one node with a constraint such as node.hostname == ${location}, or put the data on a network share.`,
+      hint: `Pin the service to one node with a constraint such as ${suggestPin(location, nodes)}, or put the data on a network share.`,
       item: name,
       place: null,
     },

@@ -145,7 +145,7 @@ export function pinTemplate(source: StackSource, stack: string, hostname: string
 }
 
 /** Returns no services if the files are invalid. */
-function loadServices(source: StackSource, stack: string) {
+export function loadServices(source: StackSource, stack: string) {
   try {
     return loadStackRequests(source, stack)?.services ?? []
   } catch (error) {
