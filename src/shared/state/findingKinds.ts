@@ -28,6 +28,11 @@ export const FINDING_KINDS = {
     condition: 'a node has a clone',
     noAlert: 'The alerts of the node’s services name this cause.',
   },
+  hostnameShared: {
+    ongoing: 'idle',
+    condition: 'several nodes have one hostname',
+    noAlert: 'Nothing is lost yet, and a service that starts without its data has its own alert.',
+  },
   nodeDown: { ongoing: 'idle', condition: 'a node is down' },
   networkBroken: { ongoing: 'idle', condition: 'packets between nodes are lost' },
   meshMissing: { ongoing: 'idle', condition: 'a node lacks the routing mesh for a published port' },

@@ -1,7 +1,8 @@
 // Decides whether a service needs a pin: a constraint that keeps it on the node with its data.
 import type { SwarmNode } from '../model/swarm/node.ts'
-import { essentialLocalData, type Service } from '../model/swarm/service.ts'
-import { compileConstraint } from './constraintMatch.ts'
+import { essentialLocalData, localData, type Service } from '../model/swarm/service.ts'
+import type { Task } from '../model/swarm/task.ts'
+import { compileConstraint, meetsConstraints } from './constraintMatch.ts'
 import { splitUpdatePin } from './temporaryPin.ts'
 import { isImageConstraint } from './imageConstraint.ts'
 
@@ -33,3 +34,28 @@ export const needsPin = (
   mode.replicas === 1 &&
   essentialLocalData(data).length > 0 &&
   !isPinned(constraints, nodes)
+
+/**
+ * If the service's pin matches several ready nodes, returns the node that has its data. Returns undefined if the
+ * service has used more than one of them, because only the user can choose between the copies.
+ */
+export function resolveAmbiguousPin(
+  service: Service,
+  {
+    nodes,
+    tasks,
+  }: { readonly nodes: ReadonlyMap<string, SwarmNode>; readonly tasks: ReadonlyMap<string, Task> },
+  pin = ownConstraints(service.constraints).find(namesNode),
+): SwarmNode | undefined {
+  if (pin === undefined || localData(service.data).length === 0 || service.withoutData.length > 0)
+    return undefined
+  const named = [...nodes.values()].filter((node) => node.state === 'ready' && meetsConstraints(node, [pin]))
+  if (named.length < 2) return undefined
+  const running = [...tasks.values()].filter(
+    ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
+  )
+  const used = named.filter(
+    ({ id }) => service.constraints.includes(`node.id==${id}`) || running.some(({ nodeId }) => nodeId === id),
+  )
+  return used.length === 1 ? used[0] : undefined
+}

@@ -129,6 +129,7 @@ export function observeRecovery(
     case 'containerFiles':
     case 'nodeDraining':
     case 'nodeCloned':
+    case 'hostnameShared':
     case 'nodeLabels':
     case 'nodePaused':
     case 'rolledBack':

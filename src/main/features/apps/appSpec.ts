@@ -9,7 +9,7 @@ import { serviceDraft } from '../../../shared/services/serviceSpec.ts'
 import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { draftToSpec, summarizeSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
-import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
+import { withNodeIdPin, withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { buildHealthCheck, type HealthCheck, type ImageCapabilities } from '../images/index.ts'
 import { readProxyVariables, withProxyVariables } from './proxyVariables.ts'
 import {
@@ -44,6 +44,8 @@ export interface SecretReference {
 export interface AppResources {
   /** Null if the app has no domain. */
   readonly proxy: Proxy | null
+  /** Set if the app is pinned to a hostname that several nodes have. */
+  readonly dataNodeId?: string | undefined
   /** True if Traefik has not been set up yet. */
   readonly needsProxySetup?: boolean
   /** ID or name of Traefik's network. Null if unknown or not needed. */
@@ -128,7 +130,7 @@ export function withSettings(
   baseSpec: RawSpec,
   { app, env, address, domain, memoryLimit, login: newCredentials, labels }: Settings,
   record: AppRecord,
-  { proxy, network, previousNetwork, secrets, volumes, networks }: AppResources,
+  { proxy, network, previousNetwork, secrets, volumes, networks, dataNodeId }: AppResources,
 ): RawSpec {
   const spec = { ...baseSpec, Labels: { ...labelsOf(baseSpec), ...labels } }
   const { port } = record
@@ -143,6 +145,7 @@ export function withSettings(
     next = withVolumes(next, volumes, pinnedTo, (constraint) => isVersionConstraint(app, constraint))
     ;({ pinnedTo } = volumes)
   }
+  if (dataNodeId !== undefined) next = withNodeIdPin(next, pinnedTo, dataNodeId)
   const current = readAppAddress(app, labelsOf(spec))
   const fallbackAddress = proxy === null ? undefined : (current ?? undefined)
   const nextAddress =

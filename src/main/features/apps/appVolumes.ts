@@ -93,6 +93,14 @@ export const createSingleNodeWarning = (app: string, hostname: string): Conseque
 const LOCAL_VOLUME_KINDS = new Set(['local', 'bind', 'tmpfs'])
 const hostnameConstraint = (hostname: string): string => `node.hostname==${hostname}`
 
+export function withNodeIdPin(spec: RawSpec, hostname: string, nodeId: string): RawSpec {
+  const { Placement } = spec.TaskTemplate
+  const Constraints = Placement?.Constraints?.map((each) =>
+    each === hostnameConstraint(hostname) ? `node.id==${nodeId}` : each,
+  )
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: { ...Placement, Constraints } } }
+}
+
 /**
  * Replaces the service's volumes and keeps its other mounts. If the user has set no node constraint, pins the
  * service to the node that holds the data.

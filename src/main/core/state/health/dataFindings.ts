@@ -2,6 +2,7 @@
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
+import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'
 
@@ -42,12 +43,15 @@ export function checkDataLocation(service: Service, nodes: Nodes): HealthFinding
   }
   const node = nodes.get(first.runsOn ?? '')
   const [here = 'another node', there = ''] = [node?.hostname, names[0]]
+  const isNamesake =
+    here === there && node !== undefined && dataNode !== undefined && !replaces(node, dataNode)
   const left = {
     ...common,
     severity: 'degraded',
     text: `${name} started on ${here} ${first.empty ? 'without its data' : 'with old data'}`,
-    because:
-      here === there
+    because: isNamesake
+      ? `its data is on another node named ${there} (${first.node})${describeState(dataNode)}`
+      : here === there
         ? `its data is on an earlier node named ${there}`
         : `its data is on ${hostnames}${names.length === 1 ? describeState(dataNode) : ''}`,
   } as const
@@ -60,10 +64,10 @@ export function checkDataLocation(service: Service, nodes: Nodes): HealthFinding
     ]
   const restore = `${sources.join(', ')} from a backup`
   const recovery = available
-    ? `Pin the service to ${there} to use that data.`
-    : dataNode === undefined || here === there
+    ? `Pin the service ${isNamesake ? `with node.id==${first.node}` : `to ${there}`} to use that data.`
+    : dataNode === undefined || (here === there && !isNamesake)
       ? `Restore ${restore}.`
-      : `${dataNode.state === 'ready' ? 'Activate' : 'Start'} ${there} and pin the service to it, or restore ${restore}.`
+      : `${dataNode.state === 'ready' ? 'Activate' : 'Start'} ${isNamesake ? `that node and pin the service with node.id==${first.node}` : `${there} and pin the service to it`}, or restore ${restore}.`
   const stay = node?.state === 'ready' ? offerPin('Stay on', name, node) : null
   return [
     finding({

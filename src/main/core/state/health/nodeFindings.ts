@@ -1,12 +1,13 @@
 // Reports nodes that are down, drained or paused, or that run different Docker versions.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { imageLabelPrefix } from '../../../../shared/swarm/imageConstraint.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { areManagersUnknown } from '../staleRaftAddress.ts'
 import { finding, type HealthFinding } from './finding.ts'
 import type { LostNodeResult } from './resourcePressure.ts'
 import { isChangingRole } from './roleChanges.ts'
-import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
+import { resolveAmbiguousPin } from '../../../../shared/swarm/dataPin.ts'
+import { hostnameKey, replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 import { isWaitingForNode } from '../../../../shared/swarm/lostNode.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 
@@ -24,8 +25,34 @@ export function nodeFindings(state: ClusterState): HealthFinding[] {
         : checkNode(node, probes.get(node.id), state)
     }),
     ...ready.flatMap((node) => checkFormerLabels(node, state)),
+    ...checkHostnames(ready, state),
     ...checkVersions(nodes),
   ]
+}
+
+function checkHostnames(ready: readonly SwarmNode[], state: ClusterState): HealthFinding[] {
+  return [...Map.groupBy(ready, hostnameKey).values()].flatMap((group) => {
+    const [first, second] = group
+    if (!first || !second) return []
+    const pins = [...state.services.values()].flatMap((service) => {
+      const node = resolveAmbiguousPin(service, state)
+      return node && group.includes(node) ? { service: service.name, node: node.id } : []
+    })
+    return finding({
+      severity: 'degraded',
+      kind: 'hostnameShared',
+      text: `${group.length} nodes have the hostname ${first.hostname}`,
+      because: 'a service that is pinned to that hostname can start on a node without its data',
+      evidence: group.map((node) => `${node.id} at ${getNodeAddress(node)}`).join(', '),
+      remedy:
+        'Pin such services by node ID. Then give each server its own name with “hostnamectl set-hostname NAME”, and restart Docker on it.',
+      action:
+        pins.length === 0
+          ? null
+          : { label: 'Pin by node ID', action: { kind: 'service.pin', pins, inPlace: true } },
+      link: { kind: 'node', id: first.id, name: first.hostname },
+    })
+  })
 }
 
 /** Reports nodes that run different Docker versions. Differences in the patch version are ignored. */

@@ -1,4 +1,5 @@
 // Resolves the resources that an app action refers to: Traefik, secrets, volumes and networks.
+import { resolveAmbiguousPin } from '../../../../shared/swarm/dataPin.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -87,6 +88,7 @@ export async function resolveAppResources(
   return {
     proxy,
     needsProxySetup: needsSetup,
+    dataNodeId: service && resolveAmbiguousPin(service, state)?.id,
     hasCustomLogDriver: state.info?.hasCustomLogDriver,
     network,
     previousNetwork:

@@ -1,4 +1,5 @@
 // Checks that a planned stack would continue a Compose project: with its data, images, variables and ports.
+import { suggestPin } from '../../../../shared/swarm/nodeIdentity.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
@@ -107,7 +108,7 @@ async function compareMounts(container: InspectedContainer, { key, name, spec }:
   if (usesLocalData && findEligibleNodes(name, spec, nodes).some(({ id }) => id !== node.id))
     refuse(
       `${name} could start on another node, but its data is on ${node.hostname}.`,
-      `Add node.hostname == ${node.hostname} under deploy.placement.constraints.`,
+      `Add ${suggestPin(node, nodes)} under deploy.placement.constraints.`,
     )
   return findings
 }

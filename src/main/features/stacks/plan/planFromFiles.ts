@@ -16,6 +16,7 @@ import { assertNoLostVariables } from '../revisions/inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { keepPins } from '../storageNode/pinStack.ts'
+import { pinToNodeIds } from '../storageNode/pinToNodeIds.ts'
 import { createDeployPlan, type PlanOptions } from './createDeployPlan.ts'
 import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
 import { findBindMounts } from './planChecks.ts'
@@ -72,12 +73,14 @@ export async function planSource(
 
   const isProject = request.rollbackTarget === undefined && readProjectRecord(named.source) !== null
   const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
-  const stored =
+  const stored = pinToNodeIds(
     pinned ??
-    keepPins(
-      { stack: request.stack, source: versioned.source, file: planning.file, live: planning.live },
-      planning.state,
-    )
+      keepPins(
+        { stack: request.stack, source: versioned.source, file: planning.file, live: planning.live },
+        planning.state,
+      ),
+    planning,
+  )
   const routed = await planRoutes(planning)
   const edited = withRoutes(stored.source, routed.routes)
   const { file, problems } = await load(edited)
