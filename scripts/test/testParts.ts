@@ -73,6 +73,7 @@ export const INCREMENTAL_FILES = [
   'src/main/features/backups/lostWorker.lab.ts',
   'src/main/features/backups/restore.lab.ts',
   'src/main/features/backups/sqlite/sqlite.lab.ts',
+  'src/main/features/backups/standaloneDatabase.lab.ts',
   'src/main/features/backups/statuses.lab.ts',
   'src/main/features/clusterRebuild/rebuildHostFolders.lab.ts',
 ]

@@ -32,7 +32,7 @@ test(
       for (const label of ['Passphrase', 'Repeat the passphrase'])
         await dialog.root.getByLabel(label, { exact: true }).fill('correct horse battery staple')
       await expect(dialog.root).toContainText('not included: /opt/blog/uploads', slow)
-      await expect(dialog.root).toContainText('blog-db-1 will be copied as files')
+      await expect(dialog.root).toContainText('blog-db-1 will be paused while its volume is copied')
       const include = dialog.root.getByRole('checkbox', { name: /standalone containers/ })
       await include.check()
       await expect(dialog.root).not.toContainText('not included', slow)

@@ -344,6 +344,7 @@ const mounts = ({ config }: FakeContainer, volume: string): boolean =>
 const summarize = ({ name, config }: FakeContainer) => ({
   Id: name,
   Names: [`/${name}`],
+  Image: config.Image,
   Created: Date.now() / 1000,
   Labels: config.Labels,
   Mounts: config.HostConfig.Mounts.map(({ Type, Source, Target, ReadOnly }) => ({

@@ -31,7 +31,7 @@ describe.skipIf(!canStartLab)('a built database', () => {
   }, 900_000)
   afterAll(() => lab?.down())
 
-  test('is dumped and restored, or causes a warning without its label', { timeout: 500_000 }, async () => {
+  test('is dumped and restored, or paused without its label', { timeout: 500_000 }, async () => {
     const shell = async (script: string) => (await lab.exec('node1', 'sh', '-ec', script)).trim()
     const query = (sql: string) =>
       shell(`docker exec $(docker ps -qf name=shop_db) psql -h127.0.0.1 -Upostgres -qAtc '${sql}'`)
@@ -68,10 +68,13 @@ describe.skipIf(!canStartLab)('a built database', () => {
     await eventually(async () => expect(await query('SELECT sum(id) FROM items')).toBe('15'))
 
     await shell('docker service update -d --label-rm swarmdeck.base-image shop_db')
-    const warning = /shop_data holds the database of shop_db.*swarmdeck\.backup=postgres/
+    const warning = /shop_db will be paused.*swarmdeck\.backup=postgres/
     await eventually(async () => expect(await preview(backUp)).toMatch(warning))
-    expect(await preview(backUp)).not.toContain('shop_dumps holds')
-    expect(JSON.stringify((await succeed(backUp)).log)).toMatch(warning)
+    const since = await shell('date +%s.%N')
+    await succeed(backUp)
+    // The volume of the dumps needs no pause.
+    const pauses = await shell(`docker events --since ${since} --until $(date +%s.%N) -f event=pause`)
+    expect(pauses.split('\n')).toEqual([expect.stringContaining('shop_db')])
     await shell('docker service update -d --label-add swarmdeck.backup=postgres shop_db')
     await eventually(async () => expect(await preview(backUp)).toContain('dumped while running: shop_db'))
 

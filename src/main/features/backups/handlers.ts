@@ -17,7 +17,6 @@ import type { Destinations } from './storage/destinations.ts'
 import type { DataSnapshot } from './inventory/findClusterData.ts'
 import { belongsTo, dataIdOfBackup } from './inventory/backupIdentity.ts'
 import { measureHostPath } from './create/measureHostPath.ts'
-import { findUnknownDatabases } from './create/findUnknownDatabases.ts'
 import { describePlan, previewRetention } from './create/previewBackup.ts'
 import { readData, readPlan } from './inventory/readDataInventory.ts'
 import { findDropsFromOtherNodes, findSizeDrops } from './maintenance/retention.ts'
@@ -151,8 +150,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
     previewData: async ({ connectionId, action }, { signal }) => {
       const tools = deps.tools(clusters.connection(connectionId))
       const engine = await clusters.engine(connectionId, signal)
-      const plan = await readPlan(action, { engine, tools, signal })
-      return [...(await findUnknownDatabases(plan, action, { tools, signal })), ...describePlan(plan, action)]
+      return describePlan(await readPlan(action, { engine, tools, signal }), action)
     },
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)

@@ -54,7 +54,7 @@ export interface ReadOptions {
   readonly node: Pick<ContainerPause, 'nodeId' | 'hostname'>
   /** The containers to pause during the read. */
   readonly containers: ContainerPause['containers']
-  /** If Swarmdeck has not unpaused the containers soon after this time, the node does. */
+  /** If Swarmdeck has not unpaused the containers by this time, the node does. */
   readonly pauseLimitMs?: number | undefined
   readonly tools: Pick<ActionTools, 'logins' | 'nodeHost' | 'replicaJournal'>
   /** Shows a message to the user if the containers cannot be unpaused yet, for example after a lost connection. */
@@ -216,6 +216,10 @@ async function releaseVolume(helperId: string, options: ReadOptions): Promise<vo
   // After a lost connection, the unfinished read can block the removal until the node notices the loss.
   await removeScratch(host, helperId)
 }
+
+/** The backup has already waited for the node, and the error of a retry would not mention the pause. */
+export const isStillPaused = (error: unknown): boolean =>
+  error instanceof AppError && error.details?.['isStillPaused'] === true
 
 /** Returns null if the node does not respond in time. */
 async function tryUnpause({ node, containers, tools, setStatus }: ReadOptions): Promise<Host | null> {

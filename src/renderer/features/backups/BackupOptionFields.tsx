@@ -8,7 +8,7 @@ interface FieldsProps {
 }
 
 const SERVICE_MODES = [
-  { value: 'run', label: 'Keep services running, but pause for SQLite' },
+  { value: 'run', label: 'Keep services running, but pause for database files' },
   { value: 'pause', label: 'Pause containers that write to the volumes' },
   { value: 'stop', label: 'Stop services that write to the volumes' },
 ] as const

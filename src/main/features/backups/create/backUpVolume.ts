@@ -20,7 +20,7 @@ import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { BackupData, StoredBackup, NewBackup } from '../backupTypes.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
 import type { NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
-import { explainMissingPath, readArchive, volumeMounts } from '../volumeFiles.ts'
+import { explainMissingPath, isStillPaused, readArchive, volumeMounts } from '../volumeFiles.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import { proposeStops } from '../../services/index.ts'
 import type { BackupTools } from '../backupTools.ts'
@@ -35,7 +35,8 @@ import { archiveWithSqlite, type ArchiveSources } from '../sqlite/archiveWithSql
 import { snapshotWithSqlite } from '../sqlite/snapshotWithSqlite.ts'
 import { COPIES_FOLDER } from '../sqlite/sqliteFiles.ts'
 import type { SqliteGuard } from '../sqlite/sqliteGuard.ts'
-import { listWriters, VolumeAccess } from './volumeAccess.ts'
+import { choosePause, isPauseTooLong, pauseLimitError } from './choosePause.ts'
+import { listWriters, VolumeAccess, type WatchedPause } from './volumeAccess.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
@@ -97,7 +98,10 @@ export async function backUpVolume(
       })
     } catch (error) {
       const isNodeProblem =
-        error instanceof AppError && !error.code.startsWith('backup.') && !isShareHung(error)
+        error instanceof AppError &&
+        !error.code.startsWith('backup.') &&
+        !isShareHung(error) &&
+        !isPauseTooLong(error)
       if (signal.aborted || hasStopped || progress.bytes > 0 || !isNodeProblem) throw error
       firstError ??= error
     }
@@ -197,10 +201,27 @@ async function readOnNode(
   signal: AbortSignal,
   checked?: Repository,
 ): Promise<VolumeBackup> {
+  const chosen = choosePause(reader.item, reader.context.action.meanwhile)
+  if (chosen?.limitMs === undefined) return copyFiles(reader, chosen, signal, checked)
+  // The limit also aborts the upload, because a stalled destination would keep the read from noticing it.
+  const limit = new AbortController()
+  try {
+    const watched = { ...chosen, onLimit: () => limit.abort() }
+    return await copyFiles(reader, watched, AbortSignal.any([signal, limit.signal]), checked)
+  } catch (error) {
+    throw limit.signal.aborted && !isStillPaused(error) ? pauseLimitError(reader.item.volume.name) : error
+  }
+}
+
+async function copyFiles(
+  reader: VolumeReader,
+  pauseAll: WatchedPause | null,
+  signal: AbortSignal,
+  checked?: Repository,
+): Promise<VolumeBackup> {
   const { on, item, context, progress, hostPath, hidden, host, owner, openShell } = reader
   const { action, tools } = context
   const volume = item.volume.name
-  const pauseAll = action.meanwhile !== 'run' || item.databases.length > 0 ? {} : null
   const access = new VolumeAccess(item, { on, hidden }, context, progress)
   const guard =
     pauseAll === null

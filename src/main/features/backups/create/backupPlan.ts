@@ -49,6 +49,13 @@ export interface Inventory {
   readonly mounts: readonly OtherMount[]
 }
 
+/** A service or standalone container whose image does not identify it as a database. */
+export interface UnknownDatabase {
+  readonly name: string
+  /** The value of the label that would make a backup dump it, if there is one. */
+  readonly kind: string | null
+}
+
 export interface VolumeItem {
   readonly kind: 'volume'
   readonly data: ClusterData
@@ -64,6 +71,7 @@ export interface VolumeItem {
    * other services keep running.
    */
   readonly databases: readonly Service[]
+  readonly unknownDatabases?: readonly UnknownDatabase[]
   /** True if no service or container uses the volume on this node. */
   readonly isUnused: boolean
   /** The paths inside a host folder whose data the backup omits. */

@@ -1,5 +1,6 @@
 // @module-tag posix
 // Runs whole backups on fake nodes.
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -7,6 +8,7 @@ import { zstdDecompressSync } from 'node:zlib'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { DockerApiError } from '../../../../demo/dockerApiError.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import { pause } from '../../../../shared/util/pause.ts'
 import { toolsWith, type AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
 import { backupAt } from '../../../../testing/backups/backupFixture.ts'
 import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
@@ -145,6 +147,47 @@ describe.each([false, true])('a backup (incremental: %s)', (incremental) => {
     expect(reads).toEqual([['db.1 paused']])
   })
 
+  describe('of a standalone database', () => {
+    const Mounts = [{ Type: 'volume', Source: 'data', Target: PGDATA }]
+    const addDatabase = (Image = POSTGRES.image) => node.addContainer('db', { Image, HostConfig: { Mounts } })
+
+    test('pauses it, and lets its node end the pause after ten minutes', async () => {
+      const scheduleUnpause = vi.spyOn(unpausing, 'scheduleUnpause')
+      addDatabase()
+      expect(await backUp({ meanwhile: 'run' })).toMatch(/^converged/)
+      expect([reads, listStates()]).toEqual([[['db paused']], ['db running']])
+      expect(scheduleUnpause.mock.calls).toMatchObject([[{}, { paused: ['db'], afterMs: 600_000 }, {}]])
+    })
+
+    test('pauses an unrecognized server', async () => {
+      addDatabase('example/db')
+      const { intercept, onExec } = node
+      node.onExec = (exec) => (exec.script === 'WiredTiger' ? { stdout: '/data/PG_VERSION\n' } : onExec(exec))
+      node.intercept = (request) =>
+        request.line.endsWith('/top') ? { Processes: [['postgres']] } : intercept(request)
+      await backUp({ meanwhile: 'run' })
+      expect(reads).toEqual([['db paused']])
+    })
+
+    test('discards a copy during which the pause ended', async () => {
+      const database = addDatabase()
+      onRead = () => void (database.state = 'running')
+      expect(await backUp({ meanwhile: 'run' })).toMatch(/^failed.*changed while/)
+      expect(stored).toEqual([])
+    })
+
+    test('ignores a container that was never started', async () => {
+      addDatabase()
+      const { name } = node.addContainer('unused', { HostConfig: { Mounts } }, 'created')
+      const { intercept } = node
+      node.intercept = (request) => {
+        if (request.line === `POST /containers/${name}/pause`) throw new DockerApiError(409, 'is not running')
+        return intercept(request)
+      }
+      expect(await backUp({ meanwhile: 'run' })).toMatch(/^converged/)
+    })
+  })
+
   test('pauses the writers of a share on all nodes', async () => {
     for (const each of [node, swarm.node2]) each.addVolume('data', { DriverOpts: NFS_OPTIONS })
     swarm.addService('web', ['data:/data'])
@@ -199,6 +242,30 @@ describe.each([false, true])('a backup (incremental: %s)', (incremental) => {
     expect(targets).toContain('/volume/media')
   })
 })
+
+test.each([
+  ['run', /^failed.*may be paused for only 10 minutes/, 1],
+  ['pause', /^converged/, 2],
+] as const)(
+  'limits a database’s pause unless the user chose it (%s)',
+  async (meanwhile, result, copyCount) => {
+    const Mounts = [{ Type: 'volume', Source: 'data', Target: PGDATA }]
+    node.addContainer('db', { Image: POSTGRES.image, HostConfig: { Mounts } })
+    node.write('data', { file: randomBytes(1 << 22).toString('hex') })
+    const add = vi.fn<ScopedBackups['add']>(async (_, backup, data, aborted) => {
+      if ('zstd' in data) await data.zstd[Symbol.asyncIterator]().next()
+      await pause(600_000, aborted)
+      aborted.throwIfAborted()
+      return backupAt('2026-01-01T00:00:00.000Z', backup)
+    })
+    const copies = { ...toolsWith({}).copies, add, prune, listWrittenSince: () => [] }
+    const caller = { ...RULE.caller, ruleId: `slow-${meanwhile}` }
+    const retry = { ...caller, retryingSince: new Date().toISOString() }
+    for (const each of [caller, retry])
+      expect(await backUp({ meanwhile }, { copies, caller: each })).toMatch(result)
+    expect([add.mock.calls.length, listStates()]).toEqual([copyCount, ['db running']])
+  },
+)
 
 test('pauses the other writers of the folder that a volume binds', async () => {
   node.addVolume('data', { DriverOpts: bindOptions('/srv/app').options })

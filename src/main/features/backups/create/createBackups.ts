@@ -14,8 +14,7 @@ import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
 import { unpauseCommand } from '../../storage/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
-import { findUnknownDatabases } from './findUnknownDatabases.ts'
-import { findKnownResult } from './retryPlan.ts'
+import { findKnownResult, recordFailure } from './retryPlan.ts'
 import { backUpDatabase } from './backUpDatabase.ts'
 import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVolume.ts'
 import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
@@ -25,6 +24,7 @@ import { dataIdOf } from '../inventory/backupIdentity.ts'
 import { findCompressor, type NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
 import { readPlan } from '../inventory/readDataInventory.ts'
 import { withTransferProgress } from '../transferProgress.ts'
+import { isStillPaused } from '../volumeFiles.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
@@ -139,10 +139,7 @@ export async function createBackups(
       run: (steps, signal) =>
         runBatch([...batch, ...reports], formatSummary, steps, signal, { sequential: true }),
     },
-    // Repeat the warning in the log, because a scheduled backup has no preview.
-    warnings: (await findUnknownDatabases(plan, action, context)).map(
-      ({ text, detail }) => `${text} ${detail}`,
-    ),
+    warnings: [],
     undo: null,
     action,
     leftovers: () => [...unpauseCommands.values()],
@@ -227,10 +224,6 @@ export function checkNotEmpty(plan: BackupPlan): void {
 const hasFileChanged = (error: unknown): boolean =>
   error instanceof AppError && error.details?.['hasFileChanged'] === true
 
-/** The backup has already waited for the node, and the error of a retry would not mention the pause. */
-const isStillPaused = (error: unknown): boolean =>
-  error instanceof AppError && error.details?.['isStillPaused'] === true
-
 /** Backs up one item. If the connection breaks during the transfer, retries from the beginning. */
 async function* backUp(
   item: ReadableItem,
@@ -254,6 +247,9 @@ async function* backUp(
         return item.kind === 'database'
           ? { backup: await backUpDatabase(item.data, context, progress, signal, dump), guard: null }
           : await backUpVolume(item, context, progress, signal)
+      } catch (error) {
+        recordFailure(item, error, context.tools)
+        throw error
       } finally {
         hasStarted ||= progress.bytes > 0
       }

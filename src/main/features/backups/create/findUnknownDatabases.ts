@@ -1,19 +1,23 @@
-// Finds the database servers that no image name or label identifies, and whose files would be copied while they run.
+// Finds the database servers that no image name or label identifies, so that their files are not copied while they run.
 import { z } from 'zod'
+import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { consequence } from '../../../core/actions/previewText.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
 import { inspectContainer, listContainerProcesses } from '../../../core/docker/api/containers.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import type { BackupAction, BackupPlan } from './backupPlan.ts'
+import type { BackupAction, BackupPlan, UnknownDatabase, VolumeItem } from './backupPlan.ts'
+import { choosePause } from './choosePause.ts'
+import { listWriters } from './volumeAccess.ts'
 
 const TIMEOUT_MS = 5000
+const NODE_TIMEOUT_MS = 30_000
 const CONCURRENCY = 8
 const SERVER_PROGRAM = /\b(?:postgres|postmaster|mysqld|mariadbd|mongod)\b/
+/** Matches a command that is the server itself, rather than one that names it in an argument. */
+const SERVER_COMMAND = new RegExp(`^(?:\\S*/)?${SERVER_PROGRAM.source}(?:\\s|$)`)
 const KIND_BY_FILE = new Map([
   ['PG_VERSION', 'postgres'],
   ['ibdata1', 'mysql'],
@@ -22,54 +26,71 @@ const KIND_BY_FILE = new Map([
 const containerRecord = z.object({
   Mounts: list(z.object({ Name: text, Source: text, Destination: text, RW: z.boolean() })),
 })
+const topRecord = z.object({ Processes: list(z.array(z.string())) })
 
+/** Sets `unknownDatabases` on the volumes whose writers would otherwise keep running. */
 export async function findUnknownDatabases(
-  { items }: BackupPlan,
+  plan: BackupPlan,
   { meanwhile }: Pick<BackupAction, 'meanwhile'>,
   { tools, signal }: Pick<ActionContext, 'tools' | 'signal'>,
-): Promise<Consequence[]> {
-  if (meanwhile !== 'run') return []
-  const users = items.flatMap((item) =>
-    item.kind !== 'volume' || item.databases.length > 0 || item.data.databaseContainers?.length
-      ? []
-      : item.uses.flatMap(({ volume, on }) =>
-          on.users.flatMap((user) => (user.running ? { ...user, volume, nodeId: on.nodeId } : [])),
-        ),
-  )
-  const warnings = new Map<string, Consequence>()
-  const deadline = withTimeout(signal, TIMEOUT_MS)
-  await forEachConcurrent(users, CONCURRENCY, async ({ container, name, service, volume, nodeId }) => {
+): Promise<BackupPlan> {
+  const uses = plan.items.flatMap((item) => {
+    if (item.kind !== 'volume' || choosePause(item, meanwhile) !== null) return []
+    // A container may mount only a subfolder, and is then not among the folder's users.
+    const folders = item.readers.flatMap((on) => (on.hostPath ? { volume: item.volume.name, on } : []))
+    return (item.uses.length > 0 ? item.uses : folders.slice(0, 1)).map((use) => ({ item, use }))
+  })
+  const found = new Map<VolumeItem, UnknownDatabase[]>()
+  await forEachConcurrent(uses, CONCURRENCY, async ({ item, use }) => {
     try {
-      const engine = await (await tools.nodeHost(nodeId, deadline)).engine(deadline)
-      const kind = await findKind(engine, container, volume, deadline)
-      if (kind === undefined) return
-      const problem = `${volume} holds the database of ${service ?? name}, which keeps running, so the copy may be corrupt.`
-      const label = service === null ? '' : `, or add the service label swarmdeck.backup=${kind} to dump it`
-      warnings.set(
-        volume,
-        consequence(
-          'warn',
-          problem,
-          `A restore test cannot detect that. Pause it with “During the backup”${label}.`,
-        ),
-      )
+      const host = await tools.nodeHost(use.on.nodeId, withTimeout(signal, NODE_TIMEOUT_MS))
+      const source = use.on.hostPath ?? use.volume
+      for (const { id, name, task } of await listWriters(
+        host,
+        source,
+        withTimeout(signal, NODE_TIMEOUT_MS),
+      )) {
+        const kind = await findKind(await host.engine(signal), id, use, signal)
+        if (kind === undefined) continue
+        const database = task ? { name: name.replace(/\..*/, ''), kind } : { name, kind: null }
+        found.set(item, [...(found.get(item) ?? []), database])
+      }
     } catch {
       // The backup itself reports a node that does not respond.
-      signal.throwIfAborted()
     }
+    signal.throwIfAborted()
   })
-  return [...warnings.values()]
+  const items = plan.items.map((item) =>
+    item.kind === 'volume' && found.has(item) ? { ...item, unknownDatabases: found.get(item) ?? [] } : item,
+  )
+  return { ...plan, items }
 }
 
-async function findKind(engine: Engine, id: string, volume: string, signal: AbortSignal) {
+/** Returns undefined if the volume holds no database, and null if a server runs but the search fails. */
+async function findKind(engine: Engine, id: string, use: VolumeItem['uses'][number], signal: AbortSignal) {
+  const deadline = withTimeout(signal, TIMEOUT_MS)
   // Only search a container that may run a server, because a search can be slow. Without `ps`, Docker lists nothing.
-  const processes = await listContainerProcesses(engine, id, signal, {}).catch(() => null)
-  if (processes !== null && !SERVER_PROGRAM.test(JSON.stringify(processes))) return undefined
-  const { Mounts } = parseRecord(containerRecord, await inspectContainer(engine, id, signal), 'a container')
-  const mount = Mounts.find(({ Name, Source, RW }) => RW && (Name || Source) === volume)
-  if (mount === undefined) return undefined
-  const names = [...KIND_BY_FILE.keys()].flatMap((file) => ['-o', '-name', file]).slice(1)
-  const command = ['find', mount.Destination, '-xdev', '-maxdepth', '4', ...names]
-  const found = (await execInContainer(engine, id, command, { signal, user: '0' })).stdout.toString()
-  return [...KIND_BY_FILE].find(([file]) => found.includes(`/${file}\n`))?.[1]
+  const top = await listContainerProcesses(engine, id, deadline, {}).catch(() => null)
+  const commands = topRecord.safeParse(top).data?.Processes.map((columns) => columns.at(-1) ?? '')
+  if (commands?.some((command) => SERVER_PROGRAM.test(command)) === false) return undefined
+  const unsure = commands?.some((command) => SERVER_COMMAND.test(command)) ? null : undefined
+  try {
+    const { Mounts } = parseRecord(
+      containerRecord,
+      await inspectContainer(engine, id, deadline),
+      'a container',
+    )
+    const { volume, on } = use
+    const folders = Mounts.flatMap(({ Name, Source, Destination, RW }) =>
+      RW && (Name === volume || (on.hostPath && isWithin(cleanPath(Source), on.hostPath))) ? Destination : [],
+    )
+    if (folders.length === 0) return undefined
+    const names = [...KIND_BY_FILE.keys()].flatMap((file) => ['-o', '-name', file]).slice(1)
+    const command = ['find', ...folders, '-xdev', '-maxdepth', '4', ...names]
+    const { stdout, code } = await execInContainer(engine, id, command, { signal: deadline, user: '0' })
+    const kind = [...KIND_BY_FILE].find(([file]) => stdout.includes(`/${file}\n`))?.[1]
+    return kind ?? (code === 0 ? undefined : unsure)
+  } catch {
+    return unsure
+  }
 }

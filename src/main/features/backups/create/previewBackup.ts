@@ -5,7 +5,7 @@ import { consequence, pluralize, formatList } from '../../../core/actions/previe
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
-import { findUnknownDatabases } from './findUnknownDatabases.ts'
+import { choosePause, listOtherDatabases, MAX_DATABASE_PAUSE_MINUTES } from './choosePause.ts'
 import { stopsForBackup } from './backUpVolume.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
@@ -38,7 +38,6 @@ export async function previewBackup(
     title: `Back up ${subject}?`,
     intro: describeOutcome(items, action, hasDefinition),
     consequences: [
-      ...(await findUnknownDatabases(plan, action, context)),
       ...describePlan(plan, action),
       ...describeDefinition(action, hasDefinition, context.tools),
       ...(await describeDestination(items, action, context)),
@@ -111,29 +110,10 @@ export function describePlan(
           ),
         ]),
     ...describeInterruptions(volumes, meanwhile),
-    ...describeContainerDatabases(volumes, meanwhile),
     ...items.flatMap(describeProblem),
     ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
       consequence(tone, `${text}: ${formatList(names, MAX_LISTED_NAMES)}.`, advice),
     ),
-  ]
-}
-
-function describeContainerDatabases(
-  volumes: readonly VolumeItem[],
-  meanwhile: BackupAction['meanwhile'],
-): Consequence[] {
-  const names = [...new Set(volumes.flatMap(({ data }) => data.databaseContainers ?? []))]
-  if (names.length === 0) return []
-  const text = `The ${names.length === 1 ? 'database' : 'databases'} of ${formatList(names, MAX_LISTED_NAMES)} will be copied as files, not dumped.`
-  return [
-    meanwhile === 'run'
-      ? consequence(
-          'warn',
-          text,
-          'A copy of a running database may not start. Pause it with “During the backup”, or run it as a service.',
-        )
-      : consequence('idle', text),
   ]
 }
 
@@ -153,8 +133,14 @@ function describeInterruptions(
   volumes: readonly VolumeItem[],
   meanwhile: BackupAction['meanwhile'],
 ): Consequence[] {
-  const groups = { run: new Set<string>(), pause: new Set<string>(), stop: new Set<string>() }
-  for (const { data, services, databases, uses } of volumes) {
+  const groups = {
+    run: new Set<string>(),
+    pause: new Set<string>(),
+    limited: new Set<string>(),
+    stop: new Set<string>(),
+  }
+  for (const item of volumes) {
+    const { data, services, uses } = item
     const running = new Set(
       uses
         .flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : [])))
@@ -166,9 +152,11 @@ function describeInterruptions(
         ),
     )
     const stopped = meanwhile === 'stop' ? services.filter(stopsForBackup).map(({ name }) => name) : []
-    const others = meanwhile === 'run' && databases.length === 0 ? groups.run : groups.pause
+    const pause = choosePause(item, meanwhile)
+    const others = pause === null ? groups.run : pause.limitMs === undefined ? groups.pause : groups.limited
     for (const name of stopped) groups.stop.add(name)
-    for (const name of running) if (!stopped.includes(name)) others.add(name)
+    for (const name of [...running, ...listOtherDatabases(item)])
+      if (!stopped.includes(name)) others.add(name)
   }
   const databases = [...new Set(volumes.flatMap((item) => item.databases.map(({ name }) => name)))]
   const pauseReason = {
@@ -176,22 +164,23 @@ function describeInterruptions(
     pause: '',
     stop: 'Global services, jobs, standalone containers and databases in anonymous volumes will be paused instead of stopped.',
   }[meanwhile]
+  const labels = volumes.flatMap(({ unknownDatabases = [] }) =>
+    unknownDatabases.flatMap(({ name, kind }) =>
+      kind === null ? [] : ` To dump ${name} instead, add the service label swarmdeck.backup=${kind}.`,
+    ),
+  )
+  const limitReason = `A copy of a running database can be corrupt. After ${MAX_DATABASE_PAUSE_MINUTES} minutes, the pause ends and the copy fails.${[...new Set(labels)].join('')}`
   const describeInterruption = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
     const its = names.size === 1 ? 'its volume is' : 'their volumes are'
     return names.size === 0
       ? []
-      : [
-          consequence(
-            'warn',
-            `${formatList([...names])} will be ${verb} while ${its} copied.`,
-            `${detail} ${SLEEP_NOTE}`.trim(),
-          ),
-        ]
+      : [consequence('warn', `${formatList([...names])} will be ${verb} while ${its} copied.`, detail.trim())]
   }
-  const running = [...groups.run].filter((name) => !groups.pause.has(name))
+  const running = [...groups.run].filter((name) => !groups.pause.has(name) && !groups.limited.has(name))
   return [
-    ...describeInterruption(groups.stop, 'stopped', ''),
-    ...describeInterruption(groups.pause, 'paused', pauseReason),
+    ...describeInterruption(groups.stop, 'stopped', SLEEP_NOTE),
+    ...describeInterruption(groups.pause, 'paused', `${pauseReason} ${SLEEP_NOTE}`),
+    ...describeInterruption(groups.limited, 'paused', limitReason),
     ...(running.length === 0
       ? []
       : [

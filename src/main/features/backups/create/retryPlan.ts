@@ -8,10 +8,23 @@ import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { dataIdOf, dataIdOfBackup } from '../inventory/backupIdentity.ts'
 import { readPlan } from '../inventory/readDataInventory.ts'
-import type { BackupAction, BackupItem } from './backupPlan.ts'
+import type { BackupAction, BackupItem, VolumeItem } from './backupPlan.ts'
+import { isPauseTooLong } from './choosePause.ts'
 
 /** If this many new backups of the same data are faulty, another copy will not help. */
 const MAX_FAULTY_BACKUPS = 2
+
+/** The latest copy that exceeded its pause, by rule and data. A retry would only pause the database again. */
+const slowCopies = new Map<string, { readonly at: string; readonly error: AppError }>()
+
+export function recordFailure(
+  { data }: Pick<VolumeItem, 'data'>,
+  error: unknown,
+  { caller }: BackupTools,
+): void {
+  if (isPauseTooLong(error))
+    slowCopies.set(`${caller.ruleId} ${dataIdOf(data)}`, { at: new Date().toISOString(), error })
+}
 
 /**
  * Returns the item's backup from an earlier attempt, an error if the item cannot be backed up, or undefined if it
@@ -27,6 +40,8 @@ export function findKnownResult(
   // success while the service's current data has no backup.
   if (item.kind === 'volume' && item.abandoned !== undefined && ruleId !== undefined) return item.abandoned
   if (retryingSince === undefined) return undefined
+  const slow = slowCopies.get(`${ruleId} ${dataIdOf(item.data)}`)
+  if (slow !== undefined && slow.at >= retryingSince) return slow.error
   const written = copies
     .listWrittenSince(destination, retryingSince)
     .filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))

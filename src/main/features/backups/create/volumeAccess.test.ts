@@ -13,7 +13,8 @@ test('does not pause a container that is already paused, or in which Swarmdeck r
 
 test('the node ends a pause only while its helper container exists', { tags: 'posix' }, () => {
   const run = (helperId: string): string => {
-    const docker = 'docker() { if [ $1 = unpause ]; then echo "$@"; else [ $3 = running ]; fi; }'
+    const docker =
+      'docker() { if [ $1 = unpause ]; then echo "$@"; elif [ $1 = ps ] && [ $4 = --filter=id=running ]; then echo id; fi; }'
     const script = `${docker}; ${unpauseScript({ helperId, paused: ['a', 'b'] })}; true`
     return execFileSync('sh', ['-c', script], { encoding: 'utf8' })
   }

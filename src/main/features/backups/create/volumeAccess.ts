@@ -9,18 +9,21 @@ import {
   type VolumeContainer,
 } from '../../storage/index.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
+import { fileChangedError } from '../readErrors.ts'
 import { MAX_PAUSE_MS, SqliteGuard, type SqliteSource } from '../sqlite/sqliteGuard.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import { withMountedVolume, type ReadOptions } from '../volumeFiles.ts'
 import type { VolumeItem } from './backupPlan.ts'
 import type { BackupContext } from './backUpVolume.ts'
+import type { Pause } from './choosePause.ts'
+import { UNPAUSE_MARGIN_MS } from './scheduleUnpause.ts'
 
 type VolumeUse = VolumeItem['uses'][number]
 type Read = Parameters<typeof withMountedVolume>[3]
 
-interface Pause {
-  /** If set, the node ends the pause after this time, even if Swarmdeck has lost the connection. */
-  readonly limitMs?: number
+export interface WatchedPause extends Pause {
+  /** Called shortly before the limit, and must abort the read. If set, the read also fails if the pause ended early. */
+  readonly onLimit?: () => void
 }
 
 const listUsers = async (
@@ -67,7 +70,7 @@ export class VolumeAccess {
   }
 
   /** Yields the output of `read`, which gets a container that mounts the volume. */
-  read(read: Read, pause: Pause | null, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  read(read: Read, pause: WatchedPause | null, signal: AbortSignal): AsyncGenerator<Uint8Array> {
     let output = this.#mountAndRead(this.#reader, read, pause, signal)
     for (const use of pause === null ? [] : this.#uses.slice(1)) {
       const inner = output
@@ -76,7 +79,7 @@ export class VolumeAccess {
     return output
   }
 
-  async whilePaused<T>(work: () => Promise<T>, pause: Pause, signal: AbortSignal): Promise<T> {
+  async whilePaused<T>(work: () => Promise<T>, pause: WatchedPause, signal: AbortSignal): Promise<T> {
     const result = Promise.withResolvers<T>()
     async function* read(): AsyncGenerator<Uint8Array> {
       result.resolve(await work())
@@ -102,21 +105,23 @@ export class VolumeAccess {
       volume,
       ...source,
       isShared: on.class === 'shared',
-      whilePaused: (work, each) => this.whilePaused(work, { limitMs: MAX_PAUSE_MS }, each),
+      whilePaused: (work, each) =>
+        this.whilePaused(work, { limitMs: MAX_PAUSE_MS + UNPAUSE_MARGIN_MS }, each),
     })
   }
 
   async *#mountAndRead(
     use: VolumeUse,
     read: Read,
-    pause: Pause | null,
+    pause: WatchedPause | null,
     signal: AbortSignal,
   ): AsyncGenerator<Uint8Array> {
     const { tools, onPaused } = this.#context
     const host = await tools.nodeHost(use.on.nodeId, signal)
     await tools.replicaJournal.resumeAbandoned?.([use.on.nodeId])
     await cleanUpScratch(await host.engine(signal), signal)
-    const writers = pause === null ? [] : await listWriters(host, use.on.hostPath ?? use.volume, signal)
+    const source = use.on.hostPath ?? use.volume
+    const writers = pause === null ? [] : await listWriters(host, source, signal)
     const options: ReadOptions = {
       volume: use.volume,
       hidden: use === this.#reader ? this.#hidden : [],
@@ -129,6 +134,23 @@ export class VolumeAccess {
       setStatus: this.#setStatus,
       onPaused: (containers) => onPaused(use.volume, use.on, containers),
     }
-    yield* withMountedVolume(host, options, signal, read)
+    const { limitMs = 0, onLimit } = pause ?? {}
+    const describeWriters = async (): Promise<string> =>
+      (await listWriters(host, source, signal))
+        .map(({ id, isPaused }) => `${id} ${isPaused}`)
+        .sort()
+        .join()
+    const readWithinLimit: Read = async function* (engine, helperId) {
+      const before = await describeWriters()
+      const timer = setTimeout(() => onLimit?.(), limitMs - UNPAUSE_MARGIN_MS)
+      try {
+        yield* read(engine, helperId)
+      } finally {
+        clearTimeout(timer)
+      }
+      // The timer stands still while this computer sleeps, and a container can be replaced or unpaused meanwhile.
+      if ((await describeWriters()) !== before) throw fileChangedError(use.volume)
+    }
+    yield* withMountedVolume(host, options, signal, onLimit === undefined ? read : readWithinLimit)
   }
 }

@@ -8,7 +8,8 @@ import { sampleState } from '../../../../testing/state/samples.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import type { EngineContainer } from '../../storage/index.ts'
 import { findDataBackupsForDefinition } from '../clusterDefinitions/findDataBackupsForDefinition.ts'
-import { planBackup, type BackupPlan } from '../create/backupPlan.ts'
+import { nameOf, planBackup, type BackupPlan } from '../create/backupPlan.ts'
+import { choosePause } from '../create/choosePause.ts'
 import { describePlan } from '../create/previewBackup.ts'
 import { findContainerFolder } from '../restore/restoreHostPath.ts'
 import { dataIdOf } from './backupIdentity.ts'
@@ -190,20 +191,22 @@ describe('the folder of a standalone container', () => {
   })
 })
 
-it('warns that the running database of a standalone container is copied as files', () => {
+it('pauses the running database of a standalone container, but not for its dumps', () => {
   const image = 'postgres:15'
-  const plan = planBackup(
-    read([
-      container('blog-db', [], { image, volumes: ['blog_db'] }),
-      container('wiki-db', ['/opt/wiki:/var/lib/postgresql/data'], { image }),
-      container('stopped', ['/opt/old'], { image, running: false }),
-      container('sidecar', ['/opt/dumps:/backups'], { image }),
-    ]),
-    withFolders,
-  )
-  expect(warnings(plan)).toEqual([
-    'The databases of wiki-db and blog-db will be copied as files, not dumped.',
+  const writtenVolumes = [
+    { name: 'blog_db', target: '/var/lib/postgresql/data' },
+    { name: 'blog_dumps', target: '/backups' },
+  ]
+  const found = read([
+    container('blog-db', [], { image, volumes: ['blog_db', 'blog_dumps'], writtenVolumes }),
+    container('wiki-db', ['/opt/wiki:/var/lib/postgresql/data'], { image }),
+    container('stopped', ['/opt/old'], { image, running: false }),
+    container('sidecar', ['/opt/dumps:/backups'], { image }),
   ])
+  const plan = planBackup(found, withFolders)
+  const paused = plan.items.filter((item) => item.kind === 'volume' && choosePause(item, 'run') !== null)
+  expect(paused.map(nameOf)).toEqual(['/opt/wiki', 'blog_db'])
+  expect(warnings(plan)).toEqual(['wiki-db and blog-db will be paused while their volumes are copied.'])
   expect(warnings(plan, 'pause')).toEqual([
     'sidecar, wiki-db and blog-db will be paused while their volumes are copied.',
   ])

@@ -155,8 +155,8 @@ export function markContainerDatabases(
     ...volume,
     on: volume.on.map((on) => {
       const writers = (databases.get(on.nodeId) ?? []).filter(
-        ({ volumes: names, binds = [] }) =>
-          names.includes(volume.name) ||
+        ({ writtenVolumes = [], binds = [] }) =>
+          writtenVolumes.some(({ name, target }) => name === volume.name && !NON_DATA_TARGET.test(target)) ||
           binds.some(
             ({ source, target, readOnly }) =>
               !readOnly &&

@@ -13,6 +13,7 @@ import {
   type EngineContainer,
 } from '../../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from '../create/backupPlan.ts'
+import { findUnknownDatabases } from '../create/findUnknownDatabases.ts'
 import { addFileCopies } from './addFileCopies.ts'
 import { classifyContainerMounts, listContainerMounts, markContainerDatabases } from './containerData.ts'
 import {
@@ -160,8 +161,11 @@ export async function* readData(
 /** More ids than this would not fit into the request URL. */
 const MAX_FILTER_IDS = 50
 
-export const readPlan = (action: BackupAction, context: ActionContext<BackupTools>): Promise<BackupPlan> =>
-  addFileCopies(planFromSpecs, action, context)
+export const readPlan = async (
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
+): Promise<BackupPlan> =>
+  findUnknownDatabases(await addFileCopies(planFromSpecs, action, context), action, context)
 
 /**
  * Plans a backup. If the backup includes only running databases without host paths, skips listing the volumes on

@@ -77,6 +77,8 @@ export interface EngineContainer {
   readonly volumes: readonly string[]
   /** The mount path of each anonymous volume, by volume name. Omitted if the container has no anonymous volumes. */
   readonly anonymousTargets?: ReadonlyMap<string, string>
+  /** Only for a standalone container: the paths at which it can write to each volume. */
+  readonly writtenVolumes?: ReadonlyArray<{ readonly name: string; readonly target: string }>
   /** Omitted if the container has no bind mounts. */
   readonly binds?: ReadonlyArray<{
     readonly source: string
@@ -104,10 +106,13 @@ export async function listNodeContainers(
       target: Destination,
       readOnly: RW === false,
     }))
+    const writtenVolumes = Mounts.flatMap(({ Name, Destination, RW }) =>
+      Name === '' || RW === false ? [] : { name: Name, target: Destination },
+    )
     const project = getContainerProject(Labels)
     return {
       ...(project !== undefined && { project }),
-      ...(!(SERVICE_NAME_LABEL in Labels) && { labels: Labels }),
+      ...(!(SERVICE_NAME_LABEL in Labels) && { labels: Labels, writtenVolumes }),
       ...(binds.length > 0 && { binds }),
       ...(anonymous.length === 0
         ? {}
