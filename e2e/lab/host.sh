@@ -145,6 +145,7 @@ make_host() {
   echo "$node" >"$disk/etc/hostname"
   ssh-keygen -q -t ed25519 -N '' -C "$node" -f "$disk/etc/ssh/ssh_host_ed25519_key"
   cp "$disk/etc/ssh/ssh_host_ed25519_key.pub" "$LAB/$node/host_key.pub"
+  [ -z "${DOCKERD_PATH:-}" ] || [ "$2" = bare ] || install -D "$DOCKERD_PATH" "$disk/usr/sbin/dockerd"
   if is_server "$node"; then configure_server "$node"; else configure_services "$node" "$2"; fi
 }
 

@@ -35,6 +35,7 @@
 #   server          like sid, with systemd, PAM, sudo, `reboot`, and ufw, which allows only SSH
 #   server-rust     like server, with sudo-rs and the Rust coreutils, as on Ubuntu 26.04
 #   bare            like server, on Debian 13 without Docker
+# DOCKERD_PATH replaces the system's dockerd with another static binary.
 #
 # Several labs can run at once if each has its own LAB (folder, default /var/tmp/swarmdeck-lab), LAB_NAME (a prefix of 1 to 6
 # lowercase letters for network and cgroup names, default deck) and LAB_NET (first three octets, default 10.79.0).

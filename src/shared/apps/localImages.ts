@@ -7,7 +7,22 @@ export const TUNNEL_ADDRESS = `127.0.0.1:${TUNNEL_PORT}`
 
 export const localImageName = (name: string): string => `${TUNNEL_ADDRESS}/${name}`
 
-export const isLocalImage = (image: string): boolean => image.startsWith(localImageName(''))
+/**
+ * An image that cannot get a digest is tagged with its ID under this address. Docker tries to pull a tag before each
+ * task starts. Any user of a node could serve another image on the tunnel's port, but nobody can listen on port 0.
+ */
+const ID_TAG_ADDRESS = '127.0.0.1:0'
+
+export const toIdRepository = (repository: string): string =>
+  repository.replace(TUNNEL_ADDRESS, ID_TAG_ADDRESS)
+
+export const isIdTag = (image: string): boolean => image.startsWith(`${ID_TAG_ADDRESS}/`)
+
+/** Whether the reference always means the same image. */
+export const isPinnedImage = (image: string): boolean => image.includes('@') || isIdTag(image)
+
+export const isLocalImage = (image: string, name = ''): boolean =>
+  [TUNNEL_ADDRESS, ID_TAG_ADDRESS].some((address) => image.startsWith(`${address}/${name}`))
 
 /**
  * The label that marks a node as having a version's image. The app's tasks are constrained to such nodes.
@@ -34,13 +49,13 @@ const BUILT_IMAGE_PATTERN = /^([a-z0-9-]+_build)(?::(\w+))?(?:@sha256:(\w+))?$/
 
 /** Parses the reference of an image that was built for a stack. Returns null for any other image. */
 export function parseBuiltImage(image: string) {
-  if (!image.startsWith(localImageName(''))) return null
-  const [, name, tag, digest] = BUILT_IMAGE_PATTERN.exec(image.slice(localImageName('').length)) ?? []
+  if (!isLocalImage(image)) return null
+  const [, name, tag, digest] = BUILT_IMAGE_PATTERN.exec(image.slice(image.indexOf('/') + 1)) ?? []
   const version = digest?.slice(0, 12) ?? tag
   if (name === undefined || version === undefined) return null
   return {
     repository: localImageName(name),
-    hasDigest: digest !== undefined,
+    isPinned: isPinnedImage(image),
     label: versionLabelKey(name, version),
   }
 }

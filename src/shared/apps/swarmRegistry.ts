@@ -1,5 +1,5 @@
 // The swarm's built-in registry. Every node reaches it on its loopback address, which Docker trusts without a
-// certificate.
+// certificate by default.
 import type { Service } from '../model/swarm/service.ts'
 
 export const registryStack = 'swarm-registry'

@@ -20,7 +20,7 @@ import {
   type Route,
 } from '../../core/proxy/traefikLabels.ts'
 import { LOG_LIMIT } from '../../../shared/services/logLimit.ts'
-import { localImageName, versionLabelKey } from '../../../shared/apps/localImages.ts'
+import { isLocalImage, versionLabelKey } from '../../../shared/apps/localImages.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 
@@ -388,7 +388,7 @@ export function withVersion(
   const { TaskTemplate: template } = spec
   const others = (template.Placement?.Constraints ?? []).filter((each) => !isVersionConstraint(app, each))
   // An image in a registry needs no placement constraint, because any node can pull it.
-  const versionConstraints = image.startsWith(localImageName(app)) ? [versionConstraint(app, commit)] : []
+  const versionConstraints = isLocalImage(image, app) ? [versionConstraint(app, commit)] : []
   return {
     ...withValidUpdateOrder(spec),
     TaskTemplate: {

@@ -39,7 +39,7 @@ import { appActions } from './actions.ts'
 import { hasCanary } from './canary/canary.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import { listCertifiedDomains } from '../../../shared/compose/certificateRetry.ts'
-import { localImageName } from '../../../shared/apps/localImages.ts'
+import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
 export { attachNetwork, attachmentsOf, detachNetwork } from './appNetworks.ts'
 export {
@@ -243,7 +243,7 @@ export function createAppsFeature(
         clusters.all().filter(({ id, demo }) => {
           const state = clusters.snapshot(id)
           if (demo || !state?.synced || state.link.state !== 'connected') return false
-          return [...state.services.values()].some(({ image }) => image.startsWith(localImageName('')))
+          return [...state.services.values()].some(({ image }) => isLocalImage(image))
         })
       const stopFunctions = [
         watch.start(holdsLease),

@@ -1,17 +1,15 @@
 // Restores the images that cannot be pulled from a registry.
 import { Readable } from 'node:stream'
-import { text } from 'node:stream/consumers'
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SavedImage } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { getPath, textOf } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { PULL_ALLOWANCE_MS } from '../../core/jobs/timeouts.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { tryParseJson } from '../../core/platform/tryParseJson.ts'
+import { findLoadError, loadImageArchive } from '../../core/images/loadImageArchive.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, restoreAppImage, withContainer } from '../apps/index.ts'
 import { restoreBuiltImage, withBuiltImage } from '../stacks/index.ts'
@@ -90,31 +88,11 @@ async function loadImage(
   tools: RebuildTools,
   stop: AbortSignal,
 ): Promise<void> {
-  const failed = new AbortController()
-  const signal = withTimeout(AbortSignal.any([stop, failed.signal]), PULL_ALLOWANCE_MS)
+  const signal = withTimeout(stop, PULL_ALLOWANCE_MS)
   const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
   const body = Readable.from(tools.definitions.readImage(destination, path, signal))
-  body.once('error', (error) => failed.abort(error))
-  let output: string
-  try {
-    output = await text(await engine.docker.loadImage(body, { quiet: true, abortSignal: signal }))
-  } catch (error) {
-    failed.signal.throwIfAborted()
-    throw error
-  } finally {
-    body.destroy()
-  }
-  // Docker reports a failed load in the body of a successful response. The containerd store reports a layer
-  // that it cannot unpack as ordinary output.
-  const reason = output
-    .split('\n')
-    .map((line) => tryParseJson(line))
-    .map(
-      (message) =>
-        textOf(getPath(message, 'error')) ||
-        /^Error unpacking image \S+: (.+)/.exec(textOf(getPath(message, 'stream')))?.[1],
-    )
-    .find(Boolean)
+  const output = await loadImageArchive(engine, body, signal)
+  const reason = findLoadError(output)
   if (reason !== undefined)
     throw new AppError('engine.failed', `${node.hostname} could not load ${tag}: ${reason}.`)
   if (tag.startsWith('sha256:')) return

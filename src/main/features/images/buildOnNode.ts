@@ -1,7 +1,8 @@
 // Builds the image of an app or a stack on one node, and gives it a reference that the other nodes can use.
 import { randomUUID } from 'node:crypto'
-import { localImageName } from '../../../shared/apps/localImages.ts'
+import { isLocalImage } from '../../../shared/apps/localImages.ts'
 import { AppError } from '../../../shared/errors.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
@@ -22,6 +23,8 @@ export type BuildFunction = (
 
 interface NodeBuild {
   readonly nodeId: string
+  /** The nodes that may need the image. */
+  readonly nodes: Iterable<SwarmNode>
   /** `NAME:TAG`. It is pushed unless it is a `localImageName`. */
   readonly image: string
   readonly login: string | null
@@ -33,13 +36,13 @@ export const toUniqueTag = (image: string): string => `${image}-${randomUUID().s
 
 /** Returns the reference to deploy. Tags the image last, because a plan treats any image with that tag as built. */
 export async function* buildOnNode(
-  { nodeId, image, login, build }: NodeBuild,
+  { nodeId, nodes, image, login, build }: NodeBuild,
   tools: ActionTools,
   stop: AbortSignal,
 ): AsyncGenerator<StepProgress, string> {
   const host = await tools.nodeHost(nodeId, stop)
   const engine = await host.engine(stop)
-  const isLocal = image.startsWith(localImageName(''))
+  const isLocal = isLocalImage(image)
   if (!isLocal) await checkRegistry(engine, image, login, stop)
   const tag = toUniqueTag(image)
   const timeoutError = (): never => {
@@ -48,7 +51,7 @@ export async function* buildOnNode(
   yield* streamOutput((log) =>
     runWithTimeout(stop, BUILD_TIMEOUT_MS, (signal) => build(engine, tag, log, signal), timeoutError),
   )
-  const pinned = isLocal ? yield* ensureDigest(host, tag, tools, stop) : null
+  const pinned = isLocal ? yield* ensureDigest(host, tag, nodes, tools, stop) : null
   await tagImage(engine, tag, stop, { repo: image, about: `image ${image}` })
   return pinned ?? (yield* pushToRegistry(engine, image, login, stop))
 }

@@ -5,7 +5,7 @@ import { isInContainerdStore, listRepoDigests, type ImageIdentity } from '../../
 import { resolveImage } from '../../core/images/resolveImage.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { TUNNEL_ADDRESS } from '../../../shared/apps/localImages.ts'
+import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
 const CONCURRENCY = 4
 const LOOKUP_TIMEOUT_MS = 10_000
@@ -16,8 +16,7 @@ const NOT_FOUND_TTL_MS = 60_000
 const lookupsByEngine = new WeakMap<Engine['docker'], Map<string, Promise<boolean>>>()
 
 /** Swarmdeck's embedded registry is only a cache, and nodes reach it only during a transfer. */
-const isPullable = (reference: string): boolean =>
-  reference.includes('@') && !reference.startsWith(`${TUNNEL_ADDRESS}/`)
+const isPullable = (reference: string): boolean => reference.includes('@') && !isLocalImage(reference)
 
 /**
  * Returns the IDs of the images that came from a registry. If a node has no record of a pull or push, the

@@ -43,6 +43,7 @@ export {
   type DistributionResult,
 } from './distribution/distributeImage.ts'
 export { summarizeError } from './distribution/imageDelivery.ts'
+export { checkSwarmRegistry } from './distribution/loopbackTrust.ts'
 export { pruneLocalImages, type RetainedImages } from './distribution/pruneLocalImages.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
 export { ExpiringStore } from './expiringStore.ts'

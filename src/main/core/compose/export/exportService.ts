@@ -73,7 +73,10 @@ export function exportService(context: ExportContext, service: LiveService, key:
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [runningImage = ''] = container.Image.split('@')
   const declaredImage = service.Spec.Labels[STACK_IMAGE_LABEL] ?? ''
-  if (parseBuiltImage(declaredImage)?.repository === runningImage) return declaredImage
+  if (
+    parseBuiltImage(declaredImage)?.repository === (parseBuiltImage(runningImage)?.repository ?? runningImage)
+  )
+    return declaredImage
   if (
     declaredImage !== '' &&
     (declaredImage === container.Image || toFamiliarImage(declaredImage).split('@')[0] === runningImage)

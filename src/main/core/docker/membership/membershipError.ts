@@ -54,7 +54,7 @@ function mapMembershipError(error: unknown, about: string): AppError {
       'engine.invalid',
       'Docker uses the nftables firewall backend, which is incompatible with swarm mode.',
       {
-        hint: 'Remove firewall-backend from /etc/docker/daemon.json and restart Docker on that server.',
+        hint: 'Update Docker on that server to 29.10, or remove firewall-backend from /etc/docker/daemon.json and restart Docker.',
         cause: error,
       },
     )

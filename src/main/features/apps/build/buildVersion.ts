@@ -1,12 +1,15 @@
 // Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
 import { AppError } from '../../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import { tagImage } from '../../../core/docker/api/images.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
 import {
   buildDockerfile,
   buildOnNode,
+  checkSwarmRegistry,
   copyImage,
   describeDistribution,
   toUniqueTag,
@@ -44,6 +47,7 @@ export interface VersionBuild {
 export async function buildVersion(
   {
     action,
+    existing,
     currentRecord,
     registry,
     builder: { node: builder },
@@ -81,6 +85,10 @@ export async function buildVersion(
         hint: `Check that ${relayService} is running and that Swarmdeck is connected to the nodes.`,
       },
     )
+  if (registry === swarmRegistry) {
+    const constraints = (existing?.constraints ?? []).filter((each) => !isImageConstraint(each))
+    await checkSwarmRegistry([builder, ...eligibleNodes(otherNodes, constraints)], tools, signal)
+  }
   const builderHost = registry === '' ? await tools.nodeHost(builder.id, signal) : null
   if (builderHost !== null && builderHost.listen === undefined)
     throw new AppError(
@@ -107,7 +115,11 @@ export async function buildVersion(
   const buildStep: Step = {
     title: `Build ${app} on ${builder.hostname}`,
     async *run(_, stop) {
-      image = yield* buildOnNode({ nodeId: builder.id, image: tag, login: registryAuth, build }, tools, stop)
+      image = yield* buildOnNode(
+        { nodeId: builder.id, nodes: [builder, ...otherNodes], image: tag, login: registryAuth, build },
+        tools,
+        stop,
+      )
       return { state: 'done', detail: `Built ${registry === '' ? '' : 'and pushed '}commit ${commit}` }
     },
   }

@@ -13,7 +13,7 @@ import { toNewService, toSpecChange } from '../../services/index.ts'
 import { planDeploy } from './planDeploy.ts'
 import { applyVersion, restrictToPlatform } from './serviceSpecForVersion.ts'
 import { skipMountChecks } from '../appVolumes.ts'
-import { localImageName } from '../../../../shared/apps/localImages.ts'
+import { isLocalImage } from '../../../../shared/apps/localImages.ts'
 import type { AppTools } from '../appTools.ts'
 
 type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
@@ -43,7 +43,7 @@ export async function proposeAppChange(
     (action.kind === 'app.deploy' && (action.blueGreen ?? record.blueGreen ?? false))
   const change = toSpecChange(service, await predictAppSpec(action, service.Spec, context))
   // Swarmdeck copies an app's image to the nodes itself, so the registry matters only for an earlier version.
-  const reusesImage = action.kind === 'app.switch' && !action.image.startsWith(localImageName(action.app))
+  const reusesImage = action.kind === 'app.switch' && !isLocalImage(action.image, action.app)
   const services = [
     { ...change, lookup: null, reusesImage, mayMove: isCanary, buildsImage: action.kind === 'app.deploy' },
   ]

@@ -16,7 +16,7 @@ import { describeUpdateOrder, withVersion } from '../appSpec.ts'
 import { hasCanary, findBuiltVersion, canaryConflictError } from '../canary/canary.ts'
 import { describeSkippedCommit, findCommitToSkip, withSkipped } from '../autoDeploy/skippedCommit.ts'
 import type { AppTools } from '../appTools.ts'
-import { localImageName } from '../../../../shared/apps/localImages.ts'
+import { isLocalImage } from '../../../../shared/apps/localImages.ts'
 
 /** This timeout is short to keep rollbacks fast. A node that times out is assumed to have the image. */
 const IMAGE_CHECK_TIMEOUT_MS = 4000
@@ -38,7 +38,7 @@ export async function switchAppVersion(
   const allowedNodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && meetsConstraints(node, constraints),
   )
-  if (image.startsWith(localImageName(app)) && !(await isImageOnAnyNode(allowedNodes, image, tools, signal)))
+  if (isLocalImage(image, app) && !(await isImageOnAnyNode(allowedNodes, image, tools, signal)))
     throw new AppError(
       'image.unresolved',
       `The image for ${version.commit.slice(0, 7)} is no longer on any node that can run ${app}.`,

@@ -14,7 +14,7 @@ import { variablesOf, withRecord, withVersion } from '../appSpec.ts'
 import type { AppTools } from '../appTools.ts'
 import { toBuildFields } from '../autoDeploy/deployLatestCommit.ts'
 import { planDeploy } from '../deploy/planDeploy.ts'
-import { localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { isLocalImage, localImageName, versionLabelKey } from '../../../../shared/apps/localImages.ts'
 import { chooseBuildNode, copyImage, ensureDigest, toUniqueTag } from '../../images/index.ts'
 
 interface RestoredApp {
@@ -45,7 +45,7 @@ export async function* restoreAppImage(
   const version = record.versions.find(({ image }) => image === imageOf(spec))
   // The user has set an image that Swarmdeck did not build, so there is nothing to restore.
   if (version === undefined) return spec
-  if (!version.image.startsWith(localImageName(app))) {
+  if (!isLocalImage(version.image, app)) {
     yield { detail: 'Pulling the image' }
     try {
       await pullImage(
@@ -73,7 +73,13 @@ export async function* restoreAppImage(
     try {
       const loaded = toUniqueTag(tag)
       await loadArchive(builder, loaded)
-      const image = yield* ensureDigest(await tools.nodeHost(builder.id, signal), loaded, tools, signal)
+      const image = yield* ensureDigest(
+        await tools.nodeHost(builder.id, signal),
+        loaded,
+        nodes.values(),
+        tools,
+        signal,
+      )
       const others = eligibleNodes(nodes.values(), [
         `node.id!=${builder.id}`,
         `node.platform.arch==${builder.architecture}`,

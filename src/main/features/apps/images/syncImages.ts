@@ -12,7 +12,12 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Log } from '../../../core/deps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { localImageName, versionLabelKey, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import {
+  isLocalImage,
+  isPinnedImage,
+  versionLabelKey,
+  parseBuiltImage,
+} from '../../../../shared/apps/localImages.ts'
 import { copyImage } from '../../images/index.ts'
 import { readNodeImages } from '../../stacks/index.ts'
 
@@ -43,14 +48,14 @@ export async function syncImages(
   const requiredImages: RequiredImage[] = appsOf(services.values(), nodes.values()).flatMap(
     ({ name, current, versions, next }) =>
       [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
-        version?.image.startsWith(localImageName(name)) === true && version.image.includes('@')
+        version !== undefined && isLocalImage(version.image, name) && isPinnedImage(version.image)
           ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
           : [],
       ),
   )
   for (const [image, users] of Map.groupBy(services.values(), (each) => each.image)) {
     const built = parseBuiltImage(image)
-    if (built?.hasDigest) requiredImages.push({ app: users[0]?.name ?? '', image, label: built.label, users })
+    if (built?.isPinned) requiredImages.push({ app: users[0]?.name ?? '', image, label: built.label, users })
   }
   if (requiredImages.length === 0) return
   const unreachableNodeIds = tools.unreachableNodes()

@@ -6,6 +6,7 @@ import { REGISTRY_PORT, registryStack, swarmRegistry } from '../../../../shared/
 import { consequence, pluralize } from '../../../core/actions/previewText.ts'
 import { defineAction } from '../../../core/actions/defineAction.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { checkSwarmRegistry } from '../../images/index.ts'
 import { deployPlan, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../appTools.ts'
 import { registryFiles, relayImage, storeImage } from './registryStackFiles.ts'
@@ -36,6 +37,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
   async preview(action, { tools, signal }) {
     const state = await tools.clusterState(signal)
     assertCanSetUp(action, state)
+    await checkSwarmRegistry(state.nodes.values(), tools, signal)
     const apps = [...state.services.values()].filter(
       ({ labels }) => readAppRecord(labels)?.registry === '',
     ).length
@@ -79,6 +81,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
   async run(action, { engine, tools, signal }) {
     const state = await tools.clusterState(signal)
     assertCanSetUp(action, state)
+    await checkSwarmRegistry(state.nodes.values(), tools, signal)
     const plan = await planSource(
       { engine, state, logins: tools.logins, stacks: tools.stacks },
       {

@@ -15,7 +15,7 @@ import { inspectImage, readImageArchive } from '../../../core/docker/api/images.
 import { isInContainerdStore, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
-import { localImageName } from '../../../../shared/apps/localImages.ts'
+import { isLocalImage } from '../../../../shared/apps/localImages.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
 const EXPORT_TIMEOUT_MS = 2 * 60 * 60_000
@@ -103,8 +103,7 @@ export async function saveImages(
   const images: SavedImage[] = []
   const gaps: ClusterDefinition['gaps'] = []
   for (const [image, users] of Map.groupBy(services, ({ spec }) => imageOf(spec))) {
-    const isOnlyInSwarm =
-      image.startsWith(localImageName('')) || (isInSwarmRegistry(image) && !hasRegistryBackup)
+    const isOnlyInSwarm = isLocalImage(image) || (isInSwarmRegistry(image) && !hasRegistryBackup)
     // If the service spec includes a digest, Docker found the image in a registry. Skip such an image,
     // because it can be pulled again.
     if (image === '' || (!isOnlyInSwarm && image.includes('@'))) continue

@@ -6,6 +6,7 @@ import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
+import { tagImage } from '../../../core/docker/api/images.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { pushImage } from '../buildStream.ts'
@@ -13,8 +14,14 @@ import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { changeNode } from '../../nodes/index.ts'
 import { checkCredentials, decodeRegistryAuth } from '../../registries/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { ImageDelivery, pushToSwarmdeck, readImage, summarizeError } from './imageDelivery.ts'
-import { localImageName } from '../../../../shared/apps/localImages.ts'
+import { ImageDelivery, pushToSwarmdeck, readImage, shortenDigest, summarizeError } from './imageDelivery.ts'
+import { listNodesRequiringHttps } from './loopbackTrust.ts'
+import {
+  isIdTag,
+  localImageName,
+  toIdRepository,
+  TUNNEL_ADDRESS,
+} from '../../../../shared/apps/localImages.ts'
 import { listRepoDigests, repositoryOf } from '../../../core/images/repoDigests.ts'
 
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
@@ -35,17 +42,28 @@ export interface DistributionResult {
 /**
  * Returns the image's digest reference. The classic image store has one only after a push. With only a tag, Docker
  * would first try to pull the image from the tunnel's port, which any user of the node can open. The virtual machine
- * of a desktop has no such users, so it keeps the tag.
+ * of a desktop has no such users, so it keeps the tag. If a node refuses the tunnel, the image gets an ID tag instead.
  */
 export async function* ensureDigest(
   host: Host,
   tag: string,
-  tools: Pick<ActionTools, 'imageRegistry' | 'socket'>,
+  nodes: Iterable<SwarmNode>,
+  tools: Pick<ActionTools, 'imageRegistry' | 'nodeHost' | 'socket'>,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> {
+  if (isIdTag(tag)) return tag
+  const engine = await host.engine(signal)
+  const [image, refusing] = await Promise.all([
+    readImage(engine, tag, signal),
+    listNodesRequiringHttps(TUNNEL_ADDRESS, nodes, tools, signal),
+  ])
+  if (refusing.length > 0) {
+    const idTag = `${toIdRepository(repositoryOf(tag))}:${shortenDigest(image.id)}`
+    await tagImage(engine, tag, signal, { repo: idTag, about: `image ${tag}` })
+    return idTag
+  }
   const prefix = `${repositoryOf(tag)}@`
-  const digests = listRepoDigests(await readImage(await host.engine(signal), tag, signal))
-  const known = digests.find((name) => name.startsWith(prefix))
+  const known = listRepoDigests(image).find((name) => name.startsWith(prefix))
   if (known !== undefined || (await isDesktopVm(host, tools, signal))) return known ?? tag
   const registry = await tools.imageRegistry()
   return (
@@ -67,7 +85,7 @@ const isDesktopVm = async (
   )
 
 interface CopyOptions {
-  /** The image reference, pinned by digest. */
+  /** The image reference, pinned by digest or by an ID tag. */
   readonly image: string
   /** The nodes that have the image, in the order to try them. */
   readonly from: readonly SwarmNode[]
@@ -79,7 +97,7 @@ interface CopyOptions {
   readonly log?: (line: string) => void
 }
 
-/** Copies an image that has a digest to more nodes, and skips the nodes that fail. */
+/** Copies a pinned image to more nodes, and skips the nodes that fail. */
 export async function copyImage(
   { image, from, nodes, label, log = () => {} }: CopyOptions,
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,

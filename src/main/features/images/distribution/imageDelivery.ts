@@ -1,7 +1,9 @@
 // Gets an image onto a node under its digest. Only a pull records a digest in both image stores, so the last step
 // is always a pull from the registry embedded in Swarmdeck. That pull fetches only the manifest if the layers came
-// directly from another node, with `docker save` and `docker load`.
+// directly from another node, with `docker save` and `docker load`. If a node refuses that registry, those two
+// commands are the only route.
 import { z } from 'zod'
+import { isIdTag, TUNNEL_ADDRESS } from '../../../../shared/apps/localImages.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
@@ -9,14 +11,22 @@ import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { list } from '../../../core/docker/fieldSchemas.ts'
-import { listImages, tagImage, removeImage, inspectImage } from '../../../core/docker/api/images.ts'
+import {
+  listImages,
+  tagImage,
+  removeImage,
+  inspectImage,
+  readImageArchive,
+} from '../../../core/docker/api/images.ts'
 import type { Host } from '../../../core/hosts/host.ts'
+import { findLoadError, loadImageArchive } from '../../../core/images/loadImageArchive.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
 import { isInContainerdStore, listRepoDigests, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import type { ImageRegistry } from '../../../core/store/imageRegistry.ts'
 import { describeRoute, openTransfer } from '../../../core/transfer/transfer.ts'
 import { pushImage } from '../buildStream.ts'
+import { listNodesRequiringHttps } from './loopbackTrust.ts'
 import { withRegistryTunnel } from './registryTunnel.ts'
 import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
 
@@ -35,7 +45,7 @@ const imageSchema = z
 type BlobSizes = ReadonlyMap<string, number>
 
 interface DeliveryOptions {
-  /** The image reference, pinned by digest. */
+  /** The image reference, pinned by digest or by an ID tag. */
   readonly image: string
   /** The nodes that have the image, in the order to try them. */
   readonly sources: readonly SwarmNode[]
@@ -57,26 +67,76 @@ export class ImageDelivery {
   }
 
   async sendTo(node: SwarmNode, signal: AbortSignal): Promise<void> {
+    const { image, sources, tools } = this.#options
+    if (isIdTag(image)) return this.#sendArchive(node, signal)
+    return this.#sendWithRegistry(node, signal).catch(async (error: unknown) => {
+      // The image may be older than the node, or than its Engine.
+      const refusing = await listNodesRequiringHttps(TUNNEL_ADDRESS, [node, ...sources], tools, signal)
+      if (refusing.length === 0) throw error
+      return this.#sendArchive(node, signal)
+    })
+  }
+
+  /** A digest survives this route only between two containerd stores. */
+  async #sendArchive(target: SwarmNode, signal: AbortSignal): Promise<void> {
+    const { image, sources, tools, log } = this.#options
+    const host = await tools.nodeHost(target.id, signal)
+    const engine = await host.engine(signal)
+    let problem: unknown = noSourceError(null)
+    for (const source of sources.slice(0, MAX_DIRECT_SOURCES)) {
+      const output: string[] = []
+      try {
+        const relayReason = await this.#load(source, target, output, signal)
+        if (relayReason !== null) {
+          log(`Sending the image to ${target.hostname} through Swarmdeck, because ${relayReason}`)
+          const from = await (await tools.nodeHost(source.id, signal)).engine(signal)
+          output.push(await loadImageArchive(engine, await readImageArchive(from, image, signal), signal))
+        }
+        const reason = findLoadError(output.join(''))
+        if (reason !== undefined) {
+          // With its tag, the broken image would count as copied.
+          if (isIdTag(image)) await removeImage(engine, image, signal).catch(() => {})
+          throw new AppError('engine.failed', reason)
+        }
+        if (isIdTag(image)) return
+        if (!listLoadedIds(output).includes(this.#digest))
+          throw new AppError(
+            'image.unresolved',
+            'its Engine needs a new build of the image, so build it again',
+          )
+        const repo = `${repositoryOf(image)}:${shortenDigest(this.#digest)}`
+        await tagImage(engine, this.#digest, signal, { repo, about: image })
+        return
+      } catch (error) {
+        signal.throwIfAborted()
+        problem = error
+        for (const id of listLoadedIds(output)) await removeIfUnnamed(host, id, signal).catch(() => {})
+      }
+    }
+    throw problem
+  }
+
+  async #sendWithRegistry(node: SwarmNode, signal: AbortSignal): Promise<void> {
     const { registry, tools, log } = this.#options
     const host = await tools.nodeHost(node.id, signal)
     const manifestProblem = await this.#fillRegistry([], signal)
     const blobs = await registry.listBlobs(this.#digest)
     if (blobs === null) throw noSourceError(manifestProblem)
     const needed = await this.#listMissingBlobs(host, blobs, signal)
-    const loadedIds: string[] = []
+    const output: string[] = []
     try {
       if (this.#isSmall(needed, blobs) && (await this.#relayOnly(needed, host, signal))) {
         log(`Sent a small change to ${node.hostname} through Swarmdeck`)
         return
       }
-      if (await this.#sendDirectly(node, host, loadedIds, signal)) return
+      if (await this.#sendDirectly(node, host, output, signal)) return
       if (needed.size < blobs.size && (await this.#relayOnly(needed, host, signal))) return
       const problem = await this.#fillRegistry([...blobs.keys()], signal)
       await this.#pull(host, blobs, signal).catch((error: unknown) => {
         throw problem !== null && mayLackBlob(error) ? noSourceError(problem) : error
       })
     } finally {
-      for (const id of loadedIds) await removeIfUnnamed(host, id, signal).catch(() => {})
+      for (const id of listLoadedIds(output)) await removeIfUnnamed(host, id, signal).catch(() => {})
     }
   }
 
@@ -120,18 +180,18 @@ export class ImageDelivery {
     return sumSizes(needed) <= Math.max(limit, SMALL_CHANGE.bytesPerNode)
   }
 
-  /** Returns false if the layers have to go through Swarmdeck. Adds the images that it loads to `loadedIds`. */
+  /** Returns false if the layers have to go through Swarmdeck. Adds the output of `docker load` to `output`. */
   async #sendDirectly(
     target: SwarmNode,
     host: Host,
-    loadedIds: string[],
+    output: string[],
     signal: AbortSignal,
   ): Promise<boolean> {
     const { sources, log } = this.#options
     let reason = 'no other node has it'
     for (const source of sources.slice(0, MAX_DIRECT_SOURCES)) {
       try {
-        const relayReason = await this.#load(source, target, loadedIds, signal)
+        const relayReason = await this.#load(source, target, output, signal)
         if (relayReason !== null) {
           reason = relayReason
           break
@@ -153,7 +213,7 @@ export class ImageDelivery {
   async #load(
     source: SwarmNode,
     target: SwarmNode,
-    loadedIds: string[],
+    output: string[],
     signal: AbortSignal,
   ): Promise<string | null> {
     const { image, tools, log } = this.#options
@@ -161,7 +221,6 @@ export class ImageDelivery {
       { source, target, nodeHost: (id, stop) => tools.nodeHost(id, stop) },
       signal,
     )
-    let output = ''
     let bytes = 0
     let loggedAt = performance.now()
     const onBytes = (more: number): void => {
@@ -177,10 +236,9 @@ export class ImageDelivery {
       const result = await transfer.pipeOnNodes(
         { line: shellLine(['docker', 'save', image]) },
         { line: 'docker load --quiet' },
-        { signal, onBytes, onOutput: (text) => (output += text) },
+        { signal, onBytes, onOutput: (text) => void output.push(text) },
       )
       if (result === null) return 'the nodes lost their connection'
-      loadedIds.push(...(output.match(/(?<=^Loaded image ID: )sha256:\w+/gm) ?? []))
       const failed = [result.source, result.target].find(({ code }) => code !== null && code !== 0)
       if (failed === undefined) return null
       throw new AppError(
@@ -245,7 +303,7 @@ export class ImageDelivery {
     // Docker pushes only by tag.
     let name = (await readImage(engine, image, signal)).tags.find((tag) => tag.startsWith(`${repo}:`))
     if (name === undefined) {
-      const query = { repo, tag: this.#digest.slice('sha256:'.length).slice(0, 12) }
+      const query = { repo, tag: shortenDigest(this.#digest) }
       await tagImage(engine, image, signal, { ...query, about: image })
       name = `${repo}:${query.tag}`
     }
@@ -292,6 +350,9 @@ async function removeIfUnnamed(host: Host, id: string, signal: AbortSignal): Pro
 
 const mayLackBlob = (error: unknown): boolean =>
   error instanceof AppError && error.code === 'image.unresolved' && !DISK_FULL_PATTERN.test(error.message)
+const listLoadedIds = (output: readonly string[]): string[] =>
+  output.join('').match(/(?<=^Loaded image ID: )sha256:\w+/gm) ?? []
+export const shortenDigest = (digest: string): string => digest.slice('sha256:'.length).slice(0, 12)
 const digestOf = (reference: string): string => reference.split('@')[1] ?? ''
 const sumSizes = (blobs: BlobSizes): number => [...blobs.values()].reduce((sum, size) => sum + size, 0)
 const noSourceError = (problem: string | null): AppError =>

@@ -1,7 +1,7 @@
 // Removes the built images of an app or stack that are no longer needed, and their node labels.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { versionLabelKey } from '../../../../shared/apps/localImages.ts'
+import { toIdRepository, versionLabelKey } from '../../../../shared/apps/localImages.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -60,13 +60,14 @@ export async function pruneLocalImages(
 }
 
 async function removeImages(engine: Engine, retained: RetainedImages, signal: AbortSignal): Promise<void> {
-  const filters = { reference: [...retained.names] }
+  const names = new Set([...retained.names].flatMap((name) => [name, toIdRepository(name)]))
+  const filters = { reference: [...names] }
   const retainedDigests = new Set([...retained.images].flatMap((image) => image.split('@')[1] ?? []))
   for (const { RepoTags: tags, RepoDigests: digests } of images.parse(
     await listImages(engine, signal, { filters, noTimeout: true }),
   )) {
     const references = [...(tags ?? []), ...(digests ?? [])].filter((name) =>
-      retained.names.has(toFamiliarRepository(name)),
+      names.has(toFamiliarRepository(name)),
     )
     if (references.some((name) => retainedDigests.has(name.split('@')[1] ?? '') || retained.images.has(name)))
       continue

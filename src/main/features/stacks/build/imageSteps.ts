@@ -1,5 +1,5 @@
 // The steps that build a plan's images and copy them to the nodes. They change no service.
-import { parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import { isPinnedImage, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -69,11 +69,12 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
     facts: { isBuild: true, build: { services: [...planned.services], node: node.hostname } },
     needs: [],
     abortsAllOnError: true,
-    async *run(_, stop) {
+    async *run(steps, stop) {
       try {
         const isPushed = parseBuiltImage(image) === null
         const login = isPushed ? await tools.logins(image) : null
-        yield* buildOnNode({ nodeId: node.id, image, login, build }, tools, stop)
+        const nodes = steps.state().nodes.values()
+        yield* buildOnNode({ nodeId: node.id, nodes, image, login, build }, tools, stop)
         const { simulated } = await tools.nodeHost(node.id, stop)
         const detail = simulated ? 'Simulated' : isPushed ? 'Built and pushed' : 'Built'
         return { state: 'done', detail, facts: { sentBytes } }
@@ -132,7 +133,7 @@ async function distribute(
   )
   const received = targets.filter(({ id }) => nodeIds.has(id))
   // With the tag, a later plan recognizes the build even if its build node is gone.
-  for (const { id } of tag.includes('@') ? [] : [...received, ...untagged])
+  for (const { id } of isPinnedImage(tag) ? [] : [...received, ...untagged])
     await tagImage(await (await tools.nodeHost(id, signal)).engine(signal), image, signal, {
       repo: tag,
       about: `image ${image}`,

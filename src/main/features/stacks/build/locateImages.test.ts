@@ -93,3 +93,28 @@ test('a rollout must not stop a task on a node that did not get the image', () =
   expect(check({}, taskOf('shop_db.1', 'b', { phase: 'running' }))).toBeUndefined()
   expect(check({}, taskOf('shop_web.1', 'b', { phase: 'complete' }))).toBeUndefined()
 })
+
+test('an ID tag is preferred to a digest, which some node cannot get', () => {
+  const idTag = '127.0.0.1:0/shop_build:111111111111'
+  const found = { a: withImage(1, TAG, pinned('1')), b: withImage(1, TAG, pinned('1'), idTag) }
+  expect(locate(found, {}, pinned('1'))).toMatchObject({ image: idTag, holders: ['b'], targets: ['a'] })
+  expect(locate({ ...found, a: withImage(2, TAG, pinned('2')) }).image).toBe(pinned('2'))
+})
+
+test('a global service needs its image on every node that may run it', () => {
+  const check = (node: Partial<SwarmNode>, Constraints: string[] = []) => {
+    const spec = { Mode: { Global: {} }, TaskTemplate: { Placement: { Constraints } } }
+    const state = {
+      ...emptyClusterState({ state: 'idle' }),
+      nodes: byId([nodeOf('a', { labels: { image: '1' } }), nodeOf('b', node)]),
+    }
+    const located = { services: [{ name: 'agent', spec }], label: 'image' }
+    return describeLostTasks(located, state, ['b (its disk is full)'])?.message
+  }
+  expect(check({})).toBe(
+    'agent is a global service, but its image could not be copied to b (its disk is full).',
+  )
+  expect(check({}, ['node.hostname!=b'])).toBeUndefined()
+  for (const node of [{ state: 'down' }, { availability: 'drain' }] as const)
+    expect(check(node)).toBeUndefined()
+})

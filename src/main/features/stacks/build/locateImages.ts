@@ -1,8 +1,13 @@
 // Finds the nodes that have a stack's built images, and the nodes that need them.
 import { z } from 'zod'
-import { localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
+import {
+  isIdTag,
+  localImageName,
+  parseBuiltImage,
+  toIdRepository,
+} from '../../../../shared/apps/localImages.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { withPath, type Json } from '../../../../shared/util/json.ts'
+import { getPath, withPath, type Json } from '../../../../shared/util/json.ts'
 import { waitAtMost, withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -24,7 +29,7 @@ export interface NamedSpec {
 export interface LocatedImage {
   /** The reference in the services' specs. */
   readonly requested: string
-  /** The reference to deploy. It has a digest, unless the image cannot leave its node. */
+  /** The reference to deploy. It is pinned, unless the image cannot leave its node. */
   readonly image: string
   /** The node label that says that a node has the image. */
   readonly label: string
@@ -74,7 +79,7 @@ export async function readNodeImages(
   const ready = nodes.filter(({ state }) => state === 'ready')
   const found = new Map<string, ImageList | string>(ready.map(({ id }) => [id, 'it did not respond']))
   const deadline = withTimeout(signal, TIMEOUT_MS)
-  const filters = { reference: [localImageName('*')] }
+  const filters = { reference: [localImageName('*'), toIdRepository(localImageName('*'))] }
   const reads = forEachConcurrent(ready, CONCURRENCY, async ({ id }) => {
     try {
       const host = await nodeHost(id, deadline)
@@ -108,10 +113,14 @@ export function locateImages(
     if (built === null) return []
     const pin = (): string | undefined => {
       // A rebuild with fresh base images gives the tag to a newer image.
-      const [newest] = all
-        .filter(({ names }) => names.includes(requested))
-        .toSorted((a, b) => b.created - a.created)
+      const tagged = all.filter(({ names }) => names.includes(requested))
+      const [newest] = tagged.toSorted((a, b) => b.created - a.created)
       if (newest === undefined) return deployed.get(requested)
+      // An ID tag means that some node cannot get the digest.
+      const idTags = tagged
+        .flatMap(({ created, names }) => (created === newest.created ? names : []))
+        .filter((name) => name.startsWith(`${toIdRepository(built.repository)}:`))
+      if (idTags.length > 0) return [...deployed.values()].find((name) => idTags.includes(name)) ?? idTags[0]
       // If the image has a digest, the nodes are labeled with it, even if a service was deployed with the tag.
       const digests = newest.names.filter((name) => name.startsWith(`${built.repository}@`))
       const names =
@@ -121,8 +130,8 @@ export function locateImages(
         digests[0]
       )
     }
-    const image = built.hasDigest ? requested.replace(/:\w+@/, '@') : (pin() ?? requested)
-    const { label, hasDigest } = parseBuiltImage(image) ?? built
+    const image = built.isPinned ? requested.replace(/:\w+@/, '@') : (pin() ?? requested)
+    const { label, isPinned } = parseBuiltImage(image) ?? built
     const holders = nodes.filter(({ id, labels }) => {
       const node = found.get(id)
       if (node === undefined) return false
@@ -135,7 +144,9 @@ export function locateImages(
       if (typeof node === 'string') return node
       if (holders[0] !== undefined && (holders[0].os !== os || holders[0].architecture !== architecture))
         return `it runs ${os}/${architecture}`
-      return node.canTunnel && hasDigest ? null : 'copying an image needs SSH port forwarding'
+      return (node.canTunnel || isIdTag(image)) && isPinned
+        ? null
+        : 'copying an image needs SSH port forwarding'
     }
     const others = listEligibleNodes(users, nodes).filter((node) => !holders.includes(node))
     return {
@@ -145,7 +156,7 @@ export function locateImages(
       services: users,
       holders,
       untagged: holders.filter(({ id }) => {
-        const node = built.hasDigest ? undefined : found.get(id)
+        const node = built.isPinned ? undefined : found.get(id)
         return typeof node === 'object' && !node.images.some(({ names }) => names.includes(requested))
       }),
       targets: others.filter((node) => findObstacle(node) === null),
@@ -167,7 +178,7 @@ export function listEligibleNodes(services: readonly NamedSpec[], nodes: readonl
 }
 
 /**
- * Explains why a rollout must not start, if it would stop a task on a node that does not have the image.
+ * Explains why a rollout must not start, if a node without the image would lose a task, or must run a global service.
  * @param state has the nodes' labels after the copies
  * @param reasons such as `node2 (its disk is full)`
  */
@@ -181,10 +192,16 @@ export function describeLostTasks(
     const tasks = [...state.tasks.values()].filter(
       ({ phase, serviceId }) => phase === 'running' && state.services.get(serviceId)?.name === service.name,
     )
-    const busy = listEligibleNodes([service], lacking).filter(({ id }) =>
-      tasks.some(({ nodeId }) => nodeId === id),
+    const isGlobal = ['Global', 'GlobalJob'].some((mode) => getPath(service.spec, 'Mode', mode) !== undefined)
+    const busy = listEligibleNodes([service], lacking).filter(
+      ({ id }) => isGlobal || tasks.some(({ nodeId }) => nodeId === id),
     )
     const affected = reasons.filter((each) => busy.some(({ hostname }) => each.startsWith(`${hostname} (`)))
+    if (affected.length > 0 && isGlobal)
+      return {
+        message: `${service.name} is a global service, but its image could not be copied to ${formatList(affected)}.`,
+        hint: 'Fix the cause, and deploy again. To deploy without the node, exclude it with a placement constraint.',
+      }
     if (affected.length > 0)
       return {
         message: `${service.name} has a task on ${formatList(affected)}, where its image could not be copied.`,

@@ -33,8 +33,7 @@ export async function* restoreBuiltImage(
 ): AsyncGenerator<StepProgress, string> {
   const [first = {}] = specs
   const declared = first.Labels?.[STACK_IMAGE_LABEL] ?? ''
-  const tag =
-    parseBuiltImage(declared)?.hasDigest === false ? declared : imageOf(first).replace('@sha256', '')
+  const tag = parseBuiltImage(declared)?.isPinned === false ? declared : imageOf(first).replace('@sha256', '')
   const toServices = (image: string) =>
     specs.map((spec) => ({ name: spec.Name ?? '', spec: withBuiltImage(spec, image), image: tag }))
   const nodes = [...(await tools.clusterState(signal)).nodes.values()]
@@ -50,7 +49,7 @@ export async function* restoreBuiltImage(
   if (image === undefined && loadArchive !== null && node !== undefined) {
     yield { detail: `Loading the image on ${node.hostname}` }
     await loadArchive(node, tag)
-    yield* ensureDigest(await tools.nodeHost(node.id, signal), tag, tools, signal)
+    yield* ensureDigest(await tools.nodeHost(node.id, signal), tag, nodes, tools, signal)
     image = await locate(tag)
   }
   if (image === undefined)

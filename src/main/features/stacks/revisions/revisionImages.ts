@@ -1,4 +1,5 @@
 // A rollback deploys the revision's images by digest, because their tags may now point to other images.
+import { isPinnedImage } from '../../../../shared/apps/localImages.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { withPath } from '../../../../shared/util/json.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -36,7 +37,7 @@ export function findRevisionImages(
       const match = knownImages.find(
         (each) => each.service === service && fingerprintOf(each.image) === fingerprint,
       )
-      return match?.image.includes('@') === true ? [[service, match.image]] : []
+      return match !== undefined && isPinnedImage(match.image) ? [[service, match.image]] : []
     }),
   )
 }
@@ -86,7 +87,7 @@ export function findMovedTags(
   return services.flatMap(({ name, spec }) => {
     const image = imageOf(spec)
     const deployed = document.digests[name]?.['image']
-    if (image.includes('@') || deployed === undefined || deployed === digests[name]?.['image']) return []
+    if (isPinnedImage(image) || deployed === undefined || deployed === digests[name]?.['image']) return []
     return [
       {
         severity: 'warning',

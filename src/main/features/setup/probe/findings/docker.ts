@@ -72,18 +72,18 @@ export function dockerFindings(inspection: Inspection): MachineFinding[] {
 }
 
 /**
- * Docker's nftables backend works with Swarm only if the `iptables` option is off or the `swarm-nftables`
- * feature is on. The Docker API reports neither setting, so this check can only warn.
+ * Before Engine 29.10, the nftables backend works with Swarm only if the `iptables` option is off or the
+ * `swarm-nftables` feature is on. The Docker API reports neither setting, so this check can only warn.
  */
 function firewallBackendFindings(inspection: Inspection): MachineFinding[] {
   const { engine } = inspection
-  if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)
-    return []
+  if (engine.kind === 'fails' || !isVersionBelow(engine.version.Version, '29.10')) return []
+  if (engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true) return []
   return [
     warning(
       'firewallBackend',
       'Docker uses the nftables firewall backend',
-      'By default, Docker refuses to create or join a swarm with this backend.',
+      'Before Engine 29.10, Docker refuses by default to create or join a swarm with this backend.',
       [
         manualRemedy(toRemedyTarget(inspection), {
           id: 'firewallBackend.iptables',

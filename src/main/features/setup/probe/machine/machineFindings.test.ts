@@ -177,7 +177,7 @@ describe('server findings', () => {
     })
   })
 
-  it('warns about the nftables backend, which swarm mode rejects', () => {
+  it('warns about the nftables backend, which swarm mode rejects before Engine 29.10', () => {
     const inspection = loadInspection(
       'debianSid',
       respondingEngine({ firewallBackend: 'nftables+firewalld' }),
@@ -186,6 +186,13 @@ describe('server findings', () => {
       severity: 'warning',
       remedies: [{ runnable: false }],
     })
+  })
+
+  it('accepts the nftables backend from Engine 29.10 on', () => {
+    const engine = respondingEngine({ firewallBackend: 'nftables', version: '29.10.0' })
+    expect(findingsOf(loadInspection('debianSid', engine)).map(({ about }) => about)).not.toContain(
+      'firewallBackend',
+    )
   })
 
   it('shows the error if Docker is running but not responding', () => {
