@@ -87,6 +87,15 @@ it('saves secrets on macOS and Windows, where v10 means the keychain', async () 
   }
 })
 
+it('says that it cannot save secrets if macOS denies access, and keeps the saved ones', async () => {
+  await (await start(safeStorage('v10'), 'darwin')).secrets.save('prod', 0, 'hunter2')
+  const encryptStringAsync = () => Promise.reject(new Error('Keychain access was denied'))
+  const { secrets } = await start({ ...safeStorage('v11'), encryptStringAsync }, 'darwin')
+  expect(secrets).toMatchObject({ persistent: false, reason: expect.stringContaining('keychain') })
+  await secrets.save('prod', 0, 'new')
+  expect((await start(safeStorage('v10'), 'darwin')).secrets.get('prod')).toBe('hunter2')
+})
+
 it('re-encrypts unprotected secrets once a keyring is available', async () => {
   await saveUnprotected()
   const store = await start(safeStorage('v11'))

@@ -61,12 +61,11 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
     (await safeStorage.decryptStringAsync(Buffer.from(sealed))).result
   const weak = platform === 'linux' ? { isWeak: usesHardcodedKey } : {}
   try {
-    // On Linux, Electron reports encryption as available even without a keyring, so test it with a probe value.
+    // Electron reports encryption as available even without a keyring, or if macOS denies access, so test it.
     // `getSelectedStorageBackend` does not help, because it only reflects the desktop environment.
     if (await safeStorage.isAsyncEncryptionAvailable()) {
-      const isSecure =
-        platform !== 'linux' || !usesHardcodedKey(await safeStorage.encryptStringAsync('probe'))
-      if (isSecure) {
+      const probe = await safeStorage.encryptStringAsync('probe')
+      if (platform !== 'linux' || !usesHardcodedKey(probe)) {
         const seal = (secret: string): Promise<Uint8Array> => safeStorage.encryptStringAsync(secret)
         return { persistent: true, reason: null, seal, open, ...weak }
       }

@@ -88,6 +88,7 @@ export class Secrets {
   readonly #log: Log
   readonly #cache = new Map<string, Map<number, CachedSecret>>()
   readonly #unsaved = new Set<string>()
+  #hasFailedSave = false
 
   constructor(database: DatabaseSync, secretStore: SecretStore, log: Log) {
     this.#database = database
@@ -171,12 +172,12 @@ export class Secrets {
   }
 
   get persistent(): boolean {
-    return this.#secretStore.persistent
+    return this.#secretStore.persistent && !this.#hasFailedSave
   }
 
   /** Why secrets are not saved, or null if they are. */
   get reason(): string | null {
-    return this.#secretStore.reason
+    return this.#hasFailedSave ? 'The keychain stopped working in this session.' : this.#secretStore.reason
   }
 
   /**
@@ -188,8 +189,9 @@ export class Secrets {
     this.#remember(owner, hop, { secret, saved: false })
     if (!this.#secretStore.persistent) return
     const sealed = await this.#tryEncrypt(owner, secret)
-    // If encryption failed, delete the old row so that an outdated secret is not loaded at the next start.
-    if (sealed === null) return this.#deleteRow(owner, hop)
+    // The earlier row stays, because it may be the only copy of a key that is still needed.
+    this.#hasFailedSave ||= sealed === null
+    if (sealed === null) return
     this.#writeRow(owner, hop, sealed)
     this.#remember(owner, hop, { secret, saved: true })
   }

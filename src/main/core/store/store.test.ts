@@ -132,7 +132,7 @@ test('a password saved by the browser host does not replace the desktop app’s 
   expect(owners()).toEqual(['c1'])
 })
 
-test('a secret that cannot be encrypted still replaces the older secret', async () => {
+test('a secret that cannot be encrypted counts as unsaved, and the saved one stays', async () => {
   const desktop = await open()
   await desktop.secrets.save('swarm:s2', 0, 'old key')
   desktop.close()
@@ -142,8 +142,9 @@ test('a secret that cannot be encrypted still replaces the older secret', async 
   })
   await broken.secrets.save('swarm:s2', 0, 'new key')
   expect(broken.secrets.get('swarm:s2')).toBe('new key')
+  expect(broken.secrets).toMatchObject({ persistent: false, reason: expect.stringContaining('keychain') })
   broken.close()
-  expect(owners()).toEqual([])
+  expect((await open()).secrets.get('swarm:s2')).toBe('old key')
 })
 
 test('copies a secret, even an undecryptable one, only if the target owner has no secret', async () => {
