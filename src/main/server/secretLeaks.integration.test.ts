@@ -37,6 +37,11 @@ const VISIBLE_MARKERS: Readonly<Record<string, readonly string[]>> = {
     'unused variable',
     'webhook',
     'rule command',
+    'env file',
+    'variable of a secret setting',
+    'earlier setting',
+    'setting',
+    'app setting',
   ],
 }
 
@@ -258,8 +263,14 @@ async function findMarkersInRecords(kind: 'rev' | 'env'): Promise<string[]> {
 
 test('the records in the swarm hold only stack files and the values that Docker shows', async () => {
   expect(await findMarkersInRecords('rev')).toEqual(['stack file', 'password in stack file'])
-  // These are mount options, which `docker service inspect` shows.
-  expect(await findMarkersInRecords('env')).toEqual(['.env', 'revision', 'variable with a plain name'])
+  // These are mount options and variables, which `docker service inspect` shows.
+  expect(await findMarkersInRecords('env')).toEqual([
+    '.env',
+    'env file',
+    'revision',
+    'variable with a plain name',
+    'variable of a secret setting',
+  ])
 })
 
 test('every kind of saved secret has a marker', () => {

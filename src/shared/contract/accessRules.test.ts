@@ -17,6 +17,7 @@ it('gives each method these rules', () => {
       clusters && `${String(clusters)} of the clusters`,
       rules.needs && 'depends on the input',
       rules.show && 'filtered',
+      rules.isVerbatim && 'not masked',
       stacks?.about && (stacks.about.length === 0 ? 'any stack' : 'own stacks'),
       stacks?.toChange && 'like a change',
       stacks?.show && 'filtered by stack',
@@ -92,8 +93,10 @@ it('gives each method these rules', () => {
       actions.preview
     viewer, depends on the input, filtered, own stacks:
       actions.get automation.get
+    viewer, depends on the input, not masked, own stacks:
+      stacks.written
     viewer, depends on the input, own stacks:
-      stacks.adapt stacks.compare stacks.written stacks.revision terminals.read
+      stacks.adapt stacks.compare stacks.revision terminals.read
     viewer, filtered by stack:
       services.list stacks.list stacks.removed sites.list secrets.list secrets.watch configs.list
       configs.watch metrics.watch metrics.now volumes.read
@@ -114,24 +117,28 @@ it('gives each method these rules', () => {
       alerts.rules
     viewer, none of the clusters:
       apps.logins registries.list backups.destinations volumes.profiles
+    viewer, not masked, own stacks:
+      logs.read logs.search
+    viewer, not masked:
+      apps.buildLog
     viewer, own stacks, filtered by stack:
       secrets.get configs.get networks.get
     viewer, own stacks:
       services.get services.inspect services.tasks services.watchTasks tasks.inspect tasks.addresses
       tasks.processes stacks.get stacks.drift stacks.newCommits stacks.newTemplate stacks.revisions
       stacks.watchRevisions stacks.export templates.firstVisit sites.check configs.read
-      logs.read logs.search metrics.history automation.previewLoad forwards.ports volumes.failures
+      metrics.history automation.previewLoad forwards.ports volumes.failures
     viewer:
       cluster.singlePoints exposure.review nodes.get nodes.inspect nodes.tasks nodes.failure
       nodes.machine nodes.disk nodes.network nodes.watchNetwork nodes.ufwCommand nodes.watchLinks
       nodeUpdates.list nodeUpdates.get stacks.historySettings apps.list apps.commits apps.offers
-      apps.builds apps.buildLog apps.errors apps.ask apps.dns sites.settings previews.offers
-      previews.report previews.shares webhooks.get standalone.compose standalone.projects
-      standalone.nodeProjects standalone.ps standalone.unset networks.local alerts.news
-      alerts.preview automation.cronjobProposals backups.read backups.newest backups.definitions
-      backups.previewData backups.previewRetention swarm.standing swarm.addresses swarm.details
-      swarm.hasKeptUnlockKey swarm.certificates swarm.recovery swarm.knownManagers swarm.backups
-      volumes.mounted volumes.image images.read images.newer"
+      apps.builds apps.errors apps.ask apps.dns sites.settings previews.offers previews.report
+      previews.shares webhooks.get standalone.compose standalone.projects standalone.nodeProjects
+      standalone.ps standalone.unset networks.local alerts.news alerts.preview automation.cronjobProposals
+      backups.read backups.newest backups.definitions backups.previewData backups.previewRetention
+      swarm.standing swarm.addresses swarm.details swarm.hasKeptUnlockKey swarm.certificates
+      swarm.recovery swarm.knownManagers swarm.backups volumes.mounted volumes.image images.read
+      images.newer"
   `)
 })
 

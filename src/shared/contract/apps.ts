@@ -43,7 +43,7 @@ export const appsContract = {
   /** Newest first, optionally filtered by app. */
   builds: query(onConnection.extend({ app: z.string().optional() }), z.array(appBuild)),
   /** Throws AppError `engine.notFound` if the build is no longer stored. */
-  buildLog: query(onConnection.extend({ build: z.number().int() }), z.array(buildLine)),
+  buildLog: query(onConnection.extend({ build: z.number().int() }), z.array(buildLine), { isVerbatim: true }),
   /**
    * Counts the errors that the current version (`present`) and the canary (`next`) logged in the last minute.
    * A count is null if the log cannot be read.

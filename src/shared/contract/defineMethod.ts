@@ -27,6 +27,8 @@ export interface Rules<I extends Schema = Schema, O extends Schema = Schema>
   extends AccessRequirement, Needs<I> {
   /** Removes the parts of a response that the caller may not see, based on the caller's role and clusters. */
   show?(response: z.output<O>, access: Access): z.output<O>
+  /** Exempts the response from `maskForViewer`, as for logs. */
+  readonly isVerbatim?: boolean
   /** Rules for tokens that are limited to specific stacks. If omitted, such tokens are rejected. See `stackAccessRules.ts`. */
   readonly stacks?:
     | (StackInputRule<I> & Partial<StackOutputRule<I, O>>)

@@ -57,7 +57,7 @@ function logTargetsOf({ target }: Pick<LogQuery, 'target'>): StackResources {
 }
 
 export const logsContract = {
-  read: stream('lossless', logQuery, logItem, { stacks: { about: logTargetsOf } }),
+  read: stream('lossless', logQuery, logItem, { isVerbatim: true, stacks: { about: logTargetsOf } }),
   /** Searches past logs only. The search runs on the nodes. */
-  search: stream('lossless', logSearchQuery, logItem, { stacks: { about: logTargetsOf } }),
+  search: stream('lossless', logSearchQuery, logItem, { isVerbatim: true, stacks: { about: logTargetsOf } }),
 }

@@ -249,6 +249,8 @@ export const stacksContract = {
    * two can be diffed.
    */
   written: query(onStack.extend({ source: stackSource }), z.object({ live: z.string(), files: z.string() }), {
+    // The handler masks both sides before it renders them.
+    isVerbatim: true,
     needs: needsVariables,
     stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
   }),

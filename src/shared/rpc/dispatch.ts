@@ -2,6 +2,7 @@
 // contract does not declare. IPC, WebSocket and REST calls all pass through this module, which is the only
 // place where calls are untyped.
 import { assertAccess } from '../access/access.ts'
+import { maskForViewer } from '../access/maskForViewer.ts'
 import type { Contract, Method, Stream } from '../contract/defineMethod.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
@@ -171,8 +172,9 @@ function filterForCaller(
 ): unknown {
   if (access === undefined) return response
   const visible = rules.show === undefined ? response : rules.show(response, access)
-  if (access.stacks === null || rules.stacks?.show === undefined) return visible
-  return rules.stacks.show(visible, access.stacks, input)
+  const scoped =
+    access.stacks && rules.stacks?.show ? rules.stacks.show(visible, access.stacks, input) : visible
+  return rules.isVerbatim === true ? scoped : maskForViewer(scoped, access)
 }
 
 /**

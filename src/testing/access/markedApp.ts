@@ -25,16 +25,18 @@ export const toSource = (text: string) => ({
 })
 
 /** Creates a service with an app's label, as any operator can. */
-export const createLabeledApp = (name: string, url: string): ActionInput => ({
+export const createLabeledApp = (name: string, url: string, password = ''): ActionInput => ({
   kind: 'service.create',
   draft: {
     name,
     image: IMAGE,
     mode: { kind: 'replicated', replicas: 0 },
+    env: password ? [{ name: 'ADMIN_AUTH', value: password }] : [],
     labels: toAppRecordLabel({
       source: { url },
       type: 'nodejs',
       port: 80,
+      before: password && `migrate --password="${password}"`,
       versions: [{ image: IMAGE, commit: 'a'.repeat(12), at: '2026-01-01T00:00:00Z' }],
     }),
   },
@@ -174,6 +176,8 @@ services:
     image: ${IMAGE}
     volumes: [one:/a, two:/b, three:/c, four:/d, local:/e]
     secrets: [key]
+    env_file: web.env
+    environment: { API_KEY: "\${SETTING}" }
     configs: [page]
     ports: ["\${PORT}:80"]
     deploy: { mode: "\${MODE}", placement: { constraints: [node.hostname==demo-node1] } }
@@ -187,6 +191,7 @@ secrets: { key: { file: key.txt } }
 configs: { page: { file: page.txt } }
 `,
     '.env': `FROM_FILE=${mark('.env')}`,
+    'web.env': `APP_SALT=${mark('env file')}`,
     'key.txt': mark('secret file'),
     'page.txt': 'Welcome',
     Dockerfile: 'FROM scratch\nEXPOSE 80',
@@ -195,6 +200,7 @@ configs: { page: { file: page.txt } }
     SHARE_PASSWORD: mark('revision'),
     NAS: mark('variable with a plain name'),
     UNUSED: mark('unused variable'),
+    SETTING: mark('variable of a secret setting'),
     PORT: '8080',
     MODE: 'replicated',
   }
@@ -204,8 +210,25 @@ configs: { page: { file: page.txt } }
     deploy('shop', { ...gitSource, env }),
     deploy('blog', plainSource),
     deploy('shop', plainSource, otherId),
-    run(createLabeledApp('forged', hostRepository.url)),
+    run(createLabeledApp('forged', hostRepository.url, mark('app setting'))),
   ])
+  // The second edit moves the first one's values into the previous spec, and into the history of tasks.
+  const editSettings = (marker: string) =>
+    run({
+      kind: 'service.edit',
+      service: 'shop_web',
+      changes: [
+        { field: 'env', name: 'SESSION_SALT', to: marker },
+        { field: 'env', name: 'DATABASE_URL', to: `postgres://shop:${marker}@db/shop` },
+        { field: 'labels', name: 'backup.password', to: marker },
+        { field: 'containerLabels', name: 'source', to: `https://ada:${marker}@git.example` },
+        { field: 'args', to: ['serve', '--token', marker] },
+        { field: 'healthcheck.test', to: ['CMD-SHELL', `check --password=${marker}`] },
+        { field: 'logging', to: { driver: 'json-file', options: { 'splunk-token': marker } } },
+      ],
+    })
+  await editSettings(mark('earlier setting'))
+  await editSettings(mark('setting'))
   await run({ kind: 'secret.create', name: 'spare', data: { from: 'text', text: mark('Docker secret') } })
   await run({ kind: 'swarm.autolock', on: true, keepKey: true })
 

@@ -139,7 +139,13 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       clearLink: 'adminOnly',
     },
     nodeUpdates: { list: [target], get: [target], check: [target] },
-    services: { list: [target], get: [target], inspect: [target], tasks: [target], watchTasks: [target] },
+    services: {
+      list: [target],
+      get: [target],
+      inspect: [target, { connectionId, service: 'forged' }],
+      tasks: [target],
+      watchTasks: [target],
+    },
     tasks: {
       inspect: [target, { ...target, of: 'container' }],
       addresses: [target],
@@ -201,6 +207,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
         { connectionId, stack, copy: { name: 'copy', isOtherCluster: false } },
         { connectionId, stack },
         { connectionId, service },
+        { connectionId, service: 'forged' },
       ],
       readFolder: 'adminOnly',
       readGit: locations,

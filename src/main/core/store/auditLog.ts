@@ -1,6 +1,7 @@
 // The audit log records each action with its user, command line and outcome.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
+import { maskSecrets } from '../../../shared/access/mayBeSecret.ts'
 import {
   auditEntry,
   searchedFields,
@@ -107,7 +108,7 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
             entry.what,
             entry.target,
             entry.text,
-            entry.command,
+            entry.command && maskSecrets(entry.command),
             entry.outcome,
             entry.detail,
             instanceId,

@@ -40,7 +40,14 @@ test('a viewer checks and compares the deployed files without false errors or di
   const inspect = async (client: Client) => {
     const { source } = await client.stacks.revision({ ...shop, revision: app.revision })
     const { problems } = await client.stacks.check({ source })
-    return [problems.map(({ code }) => code), await client.stacks.written({ ...shop, source })]
+    const { live, files } = await client.stacks.written({ ...shop, source })
+    // A viewer sees the same settings change, but not their secret values.
+    const changed = live.split('\n').filter((line) => !files.includes(line))
+    return [
+      problems.map(({ code }) => code),
+      files.split('\n').length,
+      changed.map((line) => line.split(':')[0]),
+    ]
   }
   expect(await inspect(viewer)).toEqual(await inspect(app.admin))
 })

@@ -1,4 +1,5 @@
 // Docker has no stack objects, so stacks are derived from services and networks.
+import { maskForViewer } from '../../../shared/access/maskForViewer.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
 import type { HealthReason } from '../../../shared/state/cluster.ts'
@@ -41,11 +42,11 @@ export function stacksHandlers(
       listStacks(...(await readServicesAndNetworks(connectionId, signal))),
     get: async ({ connectionId, stack }, { signal }) =>
       getStack(stack, ...(await readServicesAndNetworks(connectionId, signal))),
-    export: async ({ connectionId, copy, ...target }, { signal }) => {
+    export: async ({ connectionId, copy, ...target }, { signal, caller: { access } }) => {
       const engine = await clusters.engine(connectionId, signal)
       return copy === undefined
-        ? exportLive(engine, target, signal)
-        : duplicateStack(await readLiveStack(engine, target, signal), copy)
+        ? exportLive(engine, target, signal, access)
+        : duplicateStack(maskForViewer(await readLiveStack(engine, target, signal), access), copy)
     },
     listUploadNeeds: ({ source, untracked }) => listUploadNeeds(source, untracked),
     ...files,

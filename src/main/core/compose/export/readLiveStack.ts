@@ -1,6 +1,8 @@
 // Reads a deployed stack or service from Docker and exports it as a stack file.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import type { Access } from '../../../../shared/access/access.ts'
+import { maskForViewer } from '../../../../shared/access/maskForViewer.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { parseRecord, stackOf } from '../../docker/fieldSchemas.ts'
@@ -43,8 +45,9 @@ export async function exportLive(
   engine: Engine,
   options: ExportOptions,
   signal: AbortSignal,
+  access?: Access,
 ): Promise<{ source: StackSource; notes: string[] }> {
-  const live = await readLiveStack(engine, options, signal)
+  const live = maskForViewer(await readLiveStack(engine, options, signal), access)
   const { source, notes } = exportStack(live)
   return {
     source,

@@ -1,4 +1,5 @@
 // Handlers for stack plans and revision history.
+import { maskForViewer } from '../../../../shared/access/maskForViewer.ts'
 import { isBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { assertNotRunningWithCompose, assertOwnStack, type ListComposeProjects } from './checkOrigin.ts'
 import type { Handlers } from '../../../../shared/contract/index.ts'
@@ -251,7 +252,10 @@ export function stackPlanHandlers({
       if (file === null) throw invalidFilesError(problems, stack)
       const engine = await clusters.engine(connectionId, signal)
       const live = await readLiveStack(engine, { stack }, signal)
-      const sides = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
+      const sides = renderForDiff(
+        maskForViewer(live, caller.access),
+        maskForViewer(stackRequests(file, stack, engine.apiVersion), caller.access),
+      )
       // Mask secret values before returning the text, except for values that the renderer sent itself.
       const userEnteredValues = new Set(Object.values(source.env))
       const mask = (text: string, variables: StackSource): string =>

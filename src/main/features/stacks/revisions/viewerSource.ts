@@ -2,6 +2,7 @@
 // Masking the response is therefore not enough: the values are replaced before the files are loaded.
 // Operators get the real values, because they could deploy a service that prints them.
 import { isAlias, isPair, isScalar, stringify, visit } from 'yaml'
+import { maskForViewer } from '../../../../shared/access/maskForViewer.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { Caller } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
@@ -37,7 +38,7 @@ function loadRevision({ revision, document }: StoredRevision, { variables }: Rev
   const secrets = findSecretValues([source])
   const { file } = loadStack(source)
   const specs = file && toStackRequests(file, revision.stack).services.map(({ spec }) => spec)
-  const visibleText = JSON.stringify(maskSharePasswords(specs ?? []))
+  const visibleText = JSON.stringify(maskForViewer(maskSharePasswords(specs ?? []), { role: 'viewer' }))
   const isHidden = (name: string, value: string): boolean =>
     secrets.includes(value) ||
     (!SETTING_PATTERN.test(value) &&
@@ -83,7 +84,11 @@ export function getVisibleFiles(
     if (file !== dotEnv && configs.some((data) => data.equals(bytesOf(file)))) return file
     const isLiteral = isLiteralEnvFile(file, isCompose)
     const showIfInService = (name: string, text: string, value: string): string | null => {
-      if (!environment.has(`${name}=${isLiteral ? text : value}`)) return null
+      if (
+        mayBeSecret(name, isLiteral ? text : value) ||
+        !environment.has(`${name}=${isLiteral ? text : value}`)
+      )
+        return null
       return isLiteral ? text : formatDotEnvValue(value)
     }
     if (file !== dotEnv)
