@@ -35,6 +35,17 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
     await expect(main.getByRole('link', { name: 'Gitea' })).toBeFocused()
   })
 
+  await test.step('the note about access follows the form', async () => {
+    await textbox('Search or paste').fill('vaultwarden')
+    await main.getByRole('link', { name: 'Vaultwarden' }).click()
+    const note = page.getByRole('note', { name: 'Setup instructions' })
+    await expect(note).not.toHaveAttribute('data-open')
+    await page.getByLabel('Who can sign up').first().click()
+    await page.getByText('Anyone who can reach the site').click()
+    await expect(note).toHaveAttribute('data-open')
+    await demo.button('Close').click()
+  })
+
   await test.step('a Git URL', async () => {
     const url = `https://ada:${PASSWORD}@127.0.0.1:1/acme/shop.git`
     await textbox('Search or paste').fill(url)

@@ -76,6 +76,8 @@ export const templateEntry = z.object({
   place: z.enum(['any', 'manager']).nullable(),
   fields: z.array(templateField),
   firstVisit,
+  /** A form value that opens the app to anyone. The form then shows `note` instead of `firstVisit`. */
+  openChoice: z.object({ field: z.string(), value: z.string(), note: z.string() }).optional(),
   /** The objects that the template creates. Null if the template's files are loaded on demand. */
   creates: z
     .object({ services: z.array(z.string()), volumes: z.number().int(), secrets: z.number().int() })

@@ -28,12 +28,14 @@ export function findDeployedOrigin(history: readonly StoredRevision[]): Template
  * Returns the stack's URLs and first-login instructions. The URLs come from the running services, because the
  * domain or port may have changed since the stack was created.
  * @param template the built-in template, or undefined if the template came from a catalog
+ * @param env the variables of the site's service, or null if that service is missing
  */
 export function describeFirstVisit(
   stack: string,
   origin: TemplateOrigin,
   template: Template | undefined,
   state: Pick<ClusterState, 'services' | 'nodes' | 'tasks' | 'networks'>,
+  env: Readonly<Record<string, string>> | null,
 ): StackFirstVisit {
   const services = [...state.services.values()].filter((service) => service.stack === stack)
   // For a built-in template, link only to the web port, not to ports such as SSH or DNS.
@@ -49,8 +51,11 @@ export function describeFirstVisit(
         return publishedPortUrl(port, nodes, runsOn)?.url ?? []
       }),
   )
+  const urls = [...findRouteUrls(services, state), ...portUrls]
+  const declared = env && template?.firstVisitOf?.(origin, env)
+  const isReachable = urls.length > 0 || services.some(({ ports }) => ports.length > 0)
   return {
-    ...(template?.firstVisitOf?.(origin) ?? UNCHECKED_FIRST_VISIT),
-    urls: [...findRouteUrls(services, state), ...portUrls],
+    ...(!declared || (declared.access === 'none' && isReachable) ? UNCHECKED_FIRST_VISIT : declared),
+    urls,
   }
 }

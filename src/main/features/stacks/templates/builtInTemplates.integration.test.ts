@@ -6,6 +6,9 @@ import { databaseKindOf } from '../../../../shared/databases/databaseStorage.ts'
 import { pinnedImages } from '../../../../shared/imageTags.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { firstVisit, type TemplateAnswers } from '../../../../shared/model/apps/template.ts'
+import { contract } from '../../../../shared/contract/index.ts'
+import { localClient } from '../../../../shared/rpc/localClient.ts'
+import { runToEnd } from '../../../../testing/access/markedApp.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import * as inheritedVariables from '../revisions/inheritedVariables.ts'
@@ -230,17 +233,45 @@ it('lists the URLs of a deployed stack’s web page, but not its other ports', a
     })
 })
 
-it.each([
-  ['syncthing', {}],
-  ['ntfy', {}],
-  ['gitea', {}],
-  ['vikunja', {}],
-  ['vaultwarden', { SIGNUPS: 'true' }],
-])('reports an open stack from an older %s template as open', async (id, values) => {
-  const { template: origin } = await fill(id, { values })
-  const template = builtInTemplates.find(({ entry }) => entry.id === id)
-  expect(origin && template?.firstVisitOf?.({ ...origin, files: {}, compose: '' }).access).toBe('open')
+it('describes the access that is deployed, whatever the form said', async () => {
+  const { handlers, context } = app
+  const target = { connectionId, stack: 'vault' }
+  const source = await fill('vaultwarden', { domain: 'vault.example.com', values: { SIGNUPS: 'true' } })
+  for (const [SIGNUPS, access] of [
+    ['false', 'login'],
+    ['true', 'open'],
+  ] as const) {
+    const edited = { ...source, env: { ...source.env, SIGNUPS } }
+    const plan = await handlers.stacks.plan(
+      { ...target, source: edited, prune: false, resolveImage: 'never' },
+      context,
+    )
+    const action = { kind: 'stack.deploy', stack: 'vault', plan: plan.id } as const
+    const done = await runToEnd(localClient(contract, handlers, context.caller), connectionId, action)
+    expect(done.state, done.detail).toBe('converged')
+    expect(await handlers.templates.firstVisit(target, context)).toMatchObject({ access })
+  }
 })
+
+it.each([
+  ['gitea', { GITEA__service__DISABLE_REGISTRATION: 'false' }],
+  ['ntfy', { NTFY_AUTH_FILE: '/user.db', NTFY_AUTH_DEFAULT_ACCESS: 'read-write' }],
+  ['vikunja', { VIKUNJA_SERVICE_ENABLEREGISTRATION: 'true' }],
+  ['vaultwarden', {}],
+])('reports %s as open once its variables allow anyone in', async (id, env) => {
+  const { template: origin } = await fill(id)
+  const template = builtInTemplates.find(({ entry }) => entry.id === id)
+  expect(origin && template?.firstVisitOf?.(origin, env).access).toBe('open')
+})
+
+it.each(['syncthing', 'ntfy', 'gitea', 'vikunja'])(
+  'reports an open stack from an older %s template as open',
+  async (id) => {
+    const { template: origin } = await fill(id)
+    const template = builtInTemplates.find(({ entry }) => entry.id === id)
+    expect(origin && template?.firstVisitOf?.({ ...origin, files: {}, compose: '' }, {}).access).toBe('open')
+  },
+)
 
 it('describes the running revision instead of an update that was rolled back', async () => {
   const source = await fill('ntfy')
@@ -294,6 +325,7 @@ it('warns about Umami’s default login', () => {
 
 it.each([
   ['gitea', { GITEA__service__DISABLE_REGISTRATION: 'true', GITEA__openid__ENABLE_OPENID_SIGNUP: 'false' }],
+  ['ntfy', { NTFY_AUTH_FILE: '/var/lib/ntfy/user.db', NTFY_AUTH_DEFAULT_ACCESS: 'deny-all' }],
   ['mealie', { ALLOW_SIGNUP: 'false' }],
   ['vaultwarden', { SIGNUPS_ALLOWED: 'false' }],
   ['vikunja', { VIKUNJA_SERVICE_ENABLEREGISTRATION: 'false' }],
@@ -301,7 +333,7 @@ it.each([
   const source = await fill(id)
   expect(servicesOf(source).find(({ name }) => name === id)).toMatchObject({ environment })
   const template = builtInTemplates.find(({ entry }) => entry.id === id)
-  expect(source.template && template?.firstVisitOf?.(source.template).access).not.toBe('open')
+  expect(source.template && template?.firstVisitOf?.(source.template, environment).access).not.toBe('open')
 })
 
 it.each([

@@ -4,6 +4,7 @@ import type { z } from 'zod'
 import {
   templateField,
   type FirstVisit,
+  type TemplateEntry,
   type TEMPLATE_CATEGORIES,
   type TemplateField,
 } from '../../../../shared/model/apps/template.ts'
@@ -45,10 +46,14 @@ export interface TemplateDefinition {
   readonly isHidden?: boolean
   readonly firstVisit: FirstVisit
   /**
-   * Some form values and old template versions leave the app open to anyone. If `applies` returns true for a
-   * deployed stack, `note` is shown as a warning instead of the `firstVisit` instructions.
+   * Some variables and old template versions leave the app open to anyone. For a deployed stack, the first `note`
+   * that applies is shown as a warning instead of the `firstVisit` instructions. `env` is that of the site's service.
    */
-  readonly openIf?: { readonly applies: (origin: TemplateOrigin) => boolean; readonly note: string }
+  readonly openIf?: ReadonlyArray<{
+    readonly applies: (origin: TemplateOrigin, env: Readonly<Record<string, string>>) => boolean
+    readonly note: string
+  }>
+  readonly openChoice?: TemplateEntry['openChoice']
   readonly asks?: ReadonlyArray<z.input<typeof templateField>>
   /**
    * Maps a variable or secret name to the generator for its value, such as `base64:64` (see `generateValue`).
@@ -67,13 +72,17 @@ export interface TemplateDefinition {
 
 const path = 'docker-compose.yml'
 
+/** Whether a variable turns a feature off. */
+export const isOff = (value = ''): boolean => /^(?:false|f|no|n|off|0)$/i.test(value)
+
 export function defineTemplate(definition: TemplateDefinition): Template {
   // Exclude these fields from the hash, so that changing them does not mark deployed stacks as outdated.
   const {
     checkedAgainst: _,
     isHidden = false,
     firstVisit,
-    openIf,
+    openIf = [],
+    openChoice,
     sentence,
     category,
     ...template
@@ -97,12 +106,16 @@ export function defineTemplate(definition: TemplateDefinition): Template {
       place,
       fields,
       firstVisit,
+      ...(openChoice && { openChoice }),
       creates,
     },
     digest: DIGEST_ALIASES.get(digest) ?? digest,
     isHidden,
     site,
-    firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),
+    firstVisitOf: (origin, env) => {
+      const note = openIf.find(({ applies }) => applies(origin, env))?.note
+      return note === undefined ? firstVisit : { access: 'open', note }
+    },
     render: ({ answers, previousValues, address, freePort }: RenderOptions): RenderedTemplate => {
       const { domain, port } = answers
       const host = domain || address

@@ -46,8 +46,8 @@ export interface Template {
   readonly legacyDigest?: string
   /** If true, the template is omitted from the list of templates. */
   readonly isHidden?: boolean
-  /** Returns the first-login instructions for a deployed stack, which may differ from `entry.firstVisit`. */
-  readonly firstVisitOf?: (origin: TemplateOrigin) => FirstVisit
+  /** Returns the first-login instructions for a deployed stack, from its origin and its site's current variables. */
+  readonly firstVisitOf?: (origin: TemplateOrigin, env: Readonly<Record<string, string>>) => FirstVisit
   /** The service and container port of the app's web interface. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
   /** Throws a `git.*` error or `input.invalid` if the template's repository cannot be read. */

@@ -4,6 +4,7 @@ import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFirstVisit } from '../../../../shared/model/apps/template.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
+import { readService } from '../../../core/state/read/rawService.ts'
 import type { AllNodeConnections } from '../../../core/nodeConnections/nodeConnectionManager.ts'
 import type { RevisionTable } from '../revisions/revisionTable.ts'
 import type { Catalogs } from './catalogs.ts'
@@ -68,7 +69,16 @@ export const createTemplateLibrary = ({
     if (origin === undefined) return null
     const builtIn = origin.catalogue === '' ? await loadBuiltInTemplates() : []
     const template = builtIn.find(({ entry }) => entry.id === origin.id)
-    return describeFirstVisit(stack, origin, template, state)
+    const site = [...state.services.values()].find(
+      ({ name }) => name === `${stack}_${template?.site?.service}`,
+    )
+    if (site === undefined)
+      return describeFirstVisit(stack, origin, template, state, template?.site ? null : {})
+    const { Spec } = await readService(await clusters.engine(connectionId, signal), site.id, signal)
+    const env = (Spec.TaskTemplate.ContainerSpec?.Env ?? []).map(
+      (line) => [line.replace(/=.*/s, ''), line.replace(/^[^=]*=?/, '')] as const,
+    )
+    return describeFirstVisit(stack, origin, template, state, Object.fromEntries(env))
   },
   readTarget: async (connectionId, stack, domain, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)

@@ -60,6 +60,8 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
   const getFieldError = (name: string, value: unknown): string | undefined =>
     wasSubmitted || value !== '' ? errors[name] : undefined
   const traefik = services.find(({ image }) => isTraefik(image))
+  const { openChoice } = template
+  const isOpen = openChoice !== undefined && form.values[openChoice.field] === openChoice.value
   const publishesPort = isReachedByPort(template, form)
   const generateFiles = useMutation<StackSource, Error, 'plan' | 'edit'>({
     mutationFn: () =>
@@ -110,7 +112,9 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
       >
         <div className={classes.fields}>
           {template.catalogue !== '' && <p>{template.sentence}</p>}
-          <FirstVisitNote firstVisit={template.firstVisit} />
+          <FirstVisitNote
+            firstVisit={isOpen ? { access: 'open', note: openChoice.note } : template.firstVisit}
+          />
           <TextInput
             {...plainText}
             label="Name"

@@ -1,6 +1,6 @@
 // Gitea with PostgreSQL. Serves Git over HTTPS, and over SSH on a separate port.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { defineTemplate } from '../defineTemplate.ts'
+import { defineTemplate, isOff } from '../defineTemplate.ts'
 
 export const gitea = defineTemplate({
   id: 'gitea',
@@ -17,10 +17,16 @@ export const gitea = defineTemplate({
     access: 'firstVisitor',
     note: 'Open the application right after the deploy, and create the administrator account in the installer. Registration is closed, so the administrator adds other users.',
   },
-  openIf: {
-    applies: ({ compose }) => !compose.includes('DISABLE_REGISTRATION'),
-    note: 'This stack was created with a Gitea version in which any user can run commands on the server. Unless you turned off registration, anyone can become a user. Create the administrator account, and deploy the template update.',
-  },
+  openIf: [
+    {
+      applies: ({ compose }) => !compose.includes('DISABLE_REGISTRATION'),
+      note: 'This stack was created with a Gitea version in which any user can run commands on the server. Unless you turned off registration, anyone can become a user. Create the administrator account, and deploy the template update.',
+    },
+    {
+      applies: (_, env) => isOff(env['GITEA__service__DISABLE_REGISTRATION']),
+      note: 'Registration is open. To close it, set GITEA__service__DISABLE_REGISTRATION to true and deploy again.',
+    },
+  ],
   compose: `services:
   gitea:
     image: ${pinnedImage('gitea/gitea')}

@@ -1,6 +1,9 @@
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { defineTemplate } from '../defineTemplate.ts'
 
+const isOpen = (env: Readonly<Record<string, string>>): boolean =>
+  !env['NTFY_AUTH_FILE'] || !/^(?:deny|none)/i.test(env['NTFY_AUTH_DEFAULT_ACCESS'] ?? '')
+
 export const ntfy = defineTemplate({
   id: 'ntfy',
   name: 'ntfy',
@@ -16,10 +19,16 @@ export const ntfy = defineTemplate({
     access: 'login',
     note: 'Log in as admin with the password that was set when the stack was created. Publishing and subscribing both require a password or an access token.',
   },
-  openIf: {
-    applies: ({ files }) => !Object.hasOwn(files, 'admin_password.txt'),
-    note: 'This stack was created without authentication, so anyone can read and publish messages. The current template adds a user named admin and requires every client to log in. Before you deploy the update, set the password in admin_password.txt.',
-  },
+  openIf: [
+    {
+      applies: ({ files }, env) => isOpen(env) && !Object.hasOwn(files, 'admin_password.txt'),
+      note: 'This stack was created without authentication, so anyone can read and publish messages. The current template adds a user named admin and requires every client to log in. Before you deploy the update, set the password in admin_password.txt.',
+    },
+    {
+      applies: (_, env) => isOpen(env),
+      note: 'Anyone can read or publish messages. To require a login, set NTFY_AUTH_FILE, set NTFY_AUTH_DEFAULT_ACCESS to deny-all, and deploy again.',
+    },
+  ],
   compose: `services:
   ntfy:
     image: ${pinnedImage('binwiederhier/ntfy')}

@@ -20,10 +20,12 @@ export const syncthing = defineTemplate({
     access: 'login',
     note: 'Log in as admin with the password that was set when the stack was created. Keep shared folders under /var/syncthing.',
   },
-  openIf: {
-    applies: ({ files }) => !Object.hasOwn(files, 'admin_password.txt'),
-    note: 'This stack was created without a password. Until a password is set, anyone can control Syncthing and read its files. Set one in Syncthing’s settings, or enter one in admin_password.txt and deploy the current template.',
-  },
+  openIf: [
+    {
+      applies: ({ files }) => !Object.hasOwn(files, 'admin_password.txt'),
+      note: 'This stack was created without a password. Until a password is set, anyone can control Syncthing and read its files. Set one in Syncthing’s settings, or enter one in admin_password.txt and deploy the current template.',
+    },
+  ],
   compose: `services:
   syncthing:
     image: ${pinnedImage('syncthing/syncthing')}

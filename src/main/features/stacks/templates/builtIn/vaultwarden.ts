@@ -1,6 +1,9 @@
 // Vaultwarden needs a domain because its web vault works only over HTTPS.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { defineTemplate } from '../defineTemplate.ts'
+import { defineTemplate, isOff } from '../defineTemplate.ts'
+
+const OPEN_NOTE =
+  'Anyone can sign up. Create your account, then set the variable SIGNUPS to false and deploy again. Vaultwarden requires HTTPS.'
 
 export const vaultwarden = defineTemplate({
   id: 'vaultwarden',
@@ -36,10 +39,8 @@ export const vaultwarden = defineTemplate({
     access: 'login',
     note: 'Log in at /admin with the admin page password and invite your email address. Then create your account with that address on the main page. Vaultwarden requires HTTPS.',
   },
-  openIf: {
-    applies: ({ answers }) => answers.values['SIGNUPS'] === 'true',
-    note: 'This stack was created with open sign-ups. Create your account, then set the variable SIGNUPS to false and deploy again. Vaultwarden requires HTTPS.',
-  },
+  openIf: [{ applies: (_, env) => !isOff(env['SIGNUPS_ALLOWED']), note: OPEN_NOTE }],
+  openChoice: { field: 'SIGNUPS', value: 'true', note: OPEN_NOTE },
   compose: `services:
   vaultwarden:
     image: ${pinnedImage('vaultwarden/server')}

@@ -1,6 +1,6 @@
 // Vikunja, with PostgreSQL.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { defineTemplate } from '../defineTemplate.ts'
+import { defineTemplate, isOff } from '../defineTemplate.ts'
 
 export const vikunja = defineTemplate({
   id: 'vikunja',
@@ -16,10 +16,12 @@ export const vikunja = defineTemplate({
     access: 'login',
     note: 'Registration is closed. To create an account, choose “Run a command…” in the vikunja service’s menu, select “Run without a shell”, and enter “/app/vikunja/vikunja user create -u NAME -e EMAIL -p TEMPORARY_PASSWORD”. Then log in and change the password.',
   },
-  openIf: {
-    applies: ({ compose }) => !compose.includes('ENABLEREGISTRATION'),
-    note: 'This stack was created with open registration. Create your accounts, and then deploy the template update, which closes it.',
-  },
+  openIf: [
+    {
+      applies: (_, env) => !isOff(env['VIKUNJA_SERVICE_ENABLEREGISTRATION']),
+      note: 'Registration is open. Create your accounts, then set VIKUNJA_SERVICE_ENABLEREGISTRATION to false, as the current template does, and deploy again.',
+    },
+  ],
   // The app has no health check, because `vikunja healthcheck` runs migrations, which a timeout would interrupt.
   compose: `services:
   vikunja:
