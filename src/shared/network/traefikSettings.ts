@@ -52,6 +52,7 @@ function readSettings(container: ContainerSpec): TraefikSettings | null {
   const namesInArgs = argsOf(container).flatMap((arg) => /^--?entrypoints\.([^.=]+)/i.exec(arg)?.[1] ?? [])
   const names =
     namesInArgs.length > 0 ? namesInArgs : keys.flatMap((key) => /^entrypoints\.([^.]+)/.exec(key)?.[1] ?? [])
+  const acmeServers = [...options].flatMap(([key, url]) => (key.endsWith('.acme.caserver') ? url : [])).join()
   return {
     provider,
     readsContainerLabels: provider !== 'docker' && isOn('providers.docker'),
@@ -60,6 +61,7 @@ function readSettings(container: ContainerSpec): TraefikSettings | null {
     constraints: options.get(`providers.${provider}.constraints`) ?? '',
     entryPointNames: names.length > 0 ? [...new Set(names)] : ['http'],
     hasDefaultResolver: keys.some((key) => key.endsWith('.http.tls.certresolver')),
+    ...(acmeServers && { acmeServers }),
     ruleSyntax: provider === 'docker' || options.get('core.defaultrulesyntax') === 'v2' ? 'v2' : 'v3',
   }
 }

@@ -17,6 +17,7 @@ import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Sit
 import { readListeners } from '../../core/hosts/containerListeners.ts'
 import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
 import { listSites, type ServiceSite } from './listSites.ts'
+import { trackCertificate, type CertificateStatus, type CertifiedSite } from './lostCertificate.ts'
 import { findRunningNodes } from '../../core/state/findRunningNodes.ts'
 import { getPublicAddress, hasAddress, pickPublicNode } from './nodeAddress.ts'
 import { isAnsweredByProxy, readRouterOptions } from './routerOptions.ts'
@@ -44,7 +45,7 @@ export const NO_HISTORY: SiteHistory = { workingAddress: null, listKnownSites: (
 /** Stands for the address of a site that works on Traefik's node, but whose name has never resolved. */
 const UNRESOLVED = 'unresolved'
 
-export interface SiteResponse {
+export interface SiteResponse extends CertificateStatus {
   readonly probe: ProbeResult
   /** The new value for `SiteHistory.workingAddress`. */
   readonly workingAddress: string | null
@@ -56,7 +57,7 @@ export interface SiteResult extends SiteResponse {
   readonly check: SiteCheck
 }
 
-interface CheckedSite extends ServiceSite {
+interface CheckedSite extends CertifiedSite {
   /** The container port, if the site is an app. */
   readonly appPort?: number
 }
@@ -65,7 +66,7 @@ const DIAGNOSTICS_TIMEOUT_MS = 10_000
 const MAX_OTHER_SITES = 3
 
 export async function requestSite(
-  target: ServiceSite,
+  target: CertifiedSite,
   state: ClusterState,
   tools: CheckTools,
   signal: AbortSignal,
@@ -83,7 +84,7 @@ export async function requestSite(
   }
   const address = isWorking(probe) && 'address' in probe ? probe.address : null
   const workingAddress = address !== null && isUnresolved ? UNRESOLVED : (address ?? lastAddress)
-  return { probe, workingAddress, isUnresolved }
+  return { probe, workingAddress, isUnresolved, ...trackCertificate(probe, target, state) }
 }
 
 /**
@@ -97,7 +98,7 @@ export async function checkSite(
   signal: AbortSignal,
   history?: SiteHistory,
 ): Promise<SiteResult> {
-  const result =
+  const result: SiteResponse =
     history === undefined
       ? { probe: await tools.probe(target, signal), workingAddress: null, isUnresolved: false }
       : await requestSite(target, state, tools, signal, history.workingAddress)
@@ -111,6 +112,7 @@ export async function checkSite(
     ...describeSite({ ...target, proxy }, state),
     workingAddress,
     isUnresolved,
+    hasLostCertificate: result.certificateLoss === 'lost',
     isAnsweredByProxy: isAnsweredByProxy(probe, target, state),
   }
   const limit = withTimeout(signal, DIAGNOSTICS_TIMEOUT_MS)
@@ -213,7 +215,7 @@ function describeSite(target: CheckedSite, { nodes, tasks }: ClusterState): Site
     traefik !== undefined &&
     traefik.running > 0 &&
     (traefikNodeIds.size === 0 || traefik.ports.some(({ mode }) => mode === 'ingress'))
-  const { port, portLabel, hasResolver } = readRouterOptions(target)
+  const { port, portLabel, hasNoResolver } = readRouterOptions(target)
   return {
     app: service.name,
     port: Number(port ?? appPort) || null,
@@ -221,7 +223,7 @@ function describeSite(target: CheckedSite, { nodes, tasks }: ClusterState): Site
     isProject: DOMAINS_LABEL in service.labels,
     url: new URL(url),
     problem,
-    hasNoResolver: !hasResolver && traefik?.traefik?.hasDefaultResolver === false,
+    hasNoResolver,
     hasHealthCheck: service.healthCheckMs > 0,
     source: router !== null ? 'route' : appPort === undefined ? 'label' : undefined,
     isRunning: service.running > 0,

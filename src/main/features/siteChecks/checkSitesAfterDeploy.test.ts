@@ -277,3 +277,23 @@ test('reports a rollback that did not help or did not complete', async () => {
     detail: expect.stringMatching(/did not complete: web was changed$/),
   })
 })
+
+test('a deploy fails if a site loses its certificate, but Traefik gets time for a new authority', async () => {
+  const validTo = new Date(Date.now() + 86_400_000)
+  const serve = (matchesHost: boolean) => (): ProbeResult => ({
+    kind: 'answer',
+    address,
+    code: 200,
+    isPlain404: false,
+    certificate: { trusted: false, matchesHost, subject: '', issuer: 'CA', fingerprint: '', validTo },
+  })
+  const lost = { before: serve(true), respond: serve(false) }
+  expect(await deploy({ ...lost, proxy: { running: 1 } })).toMatchObject({
+    state: 'failed',
+    detail: expect.stringContaining('had no valid certificate afterward'),
+  })
+  const web = { labels: { ...labels, 'traefik.http.routers.web.tls.certresolver': 'other' } }
+  expect(await deploy({ ...lost, web })).toMatchObject({ state: 'converged', isUnverified: true })
+  for (const respond of [serve(true), serve(false)])
+    expect(await deploy({ before: respond, respond })).toMatchObject({ detail: 'The site check passed' })
+})

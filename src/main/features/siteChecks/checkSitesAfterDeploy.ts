@@ -15,6 +15,7 @@ import {
 import { checkSite, requestSite, type CheckTools, type SiteResponse } from './checkSite.ts'
 import type { Crash } from './findCrash.ts'
 import type { ListedSite } from './listSites.ts'
+import type { CertifiedSite } from './lostCertificate.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isAnsweredByProxy } from './routerOptions.ts'
 import { REFRESH_MARGIN_MS, waitForOldTasks } from './waitForOldTasks.ts'
@@ -58,7 +59,7 @@ export interface DeployGuardDeps {
   readonly prepareRollback: ((services: readonly Service[]) => Promise<RollBack>) | null
 }
 
-interface GuardedSite extends ListedSite {
+interface GuardedSite extends ListedSite, Pick<CertifiedSite, 'certified'> {
   readonly workingAddress: string | null
   /** True if the site had server errors before the deploy. */
   readonly wasFailing?: boolean | undefined
@@ -87,7 +88,8 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
     listOwnSites(before, deps.unchanged).map(async (site) => {
       const response = await readBaseline(site, before, deps, signal)
       const wasFailing = deps.isRepair && response !== null && isServerError(response.probe)
-      return { ...site, workingAddress: response?.workingAddress ?? null, wasFailing }
+      const { workingAddress = null, certified } = response ?? {}
+      return { ...site, workingAddress, wasFailing, certified }
     }),
   )
   const guarded = baseline.filter(({ workingAddress, wasFailing }) => workingAddress !== null || wasFailing)
@@ -210,6 +212,7 @@ function describeFailure({ url, wasFailing }: GuardedSite, probe: ProbeResult, c
 
 function describeSymptom(probe: ProbeResult): string {
   if (probe.kind !== 'answer') return 'did not respond'
+  if (isWorking(probe)) return 'had no valid certificate'
   return probe.isRedirectLoop === true ? 'redirected in a loop' : `responded with ${probe.code}`
 }
 
@@ -249,9 +252,8 @@ async function* checkSites(
   const readView = () => deps.readView(withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(() => after)
   const sites = previous.flatMap((site) => {
     const successor = findSuccessor(site, after)
-    return successor === undefined
-      ? []
-      : { ...successor, workingAddress: site.workingAddress, wasFailing: site.wasFailing }
+    const { workingAddress, wasFailing, certified } = site
+    return successor === undefined ? [] : { ...successor, workingAddress, wasFailing, certified }
   })
   if (sites.length === 0) return []
   const refreshMs = await readRefreshMs(sites, deps)
@@ -271,6 +273,9 @@ async function* checkSites(
   return outcomes.filter(({ site }) => findSuccessor(site, latest) !== undefined)
 }
 
+const isUp = (response: SiteResponse | null): boolean =>
+  response !== null && isWorking(response.probe) && response.certificateLoss === undefined
+
 /** Polls the site until its status is stable. */
 async function waitForSite(
   site: GuardedSite,
@@ -287,9 +292,10 @@ async function waitForSite(
   while (!signal.aborted && Date.now() < deadlineAfter(STARTUP_GRACE_MS) + ERROR_GRACE_MS) {
     // Require two successes, because Traefik may alternate between a working task and a broken one.
     const [first, second] = await Promise.all([read(), read()])
-    const probe = first !== null && isWorking(first) ? second : first
-    errors = probe !== null && !isWorking(probe) ? errors + 1 : 0
-    if (probe !== null && isWorking(probe))
+    const response = isUp(first) ? second : first
+    const probe = response?.probe ?? null
+    errors = probe !== null && !isUp(response) ? errors + 1 : 0
+    if (probe !== null && isUp(response))
       return { site, state: isAnsweredByProxy(probe, site, view.state) ? 'protected' : 'up' }
     const mayBeStarting =
       probe !== null &&
@@ -297,6 +303,7 @@ async function waitForSite(
       (probe.kind !== 'answer' || isTemporaryError(probe.code))
     if (Date.now() >= deadlineAfter(mayBeStarting ? STARTUP_GRACE_MS : ERROR_GRACE_MS)) {
       if (probe === null || (site.wasFailing && !isServerError(probe))) break
+      if (isWorking(probe) && response?.certificateLoss === 'reissuing') break
       if (errors >= ERRORS_TO_CONFIRM) return { site, state: 'down', probe }
     }
     await pause(POLL_INTERVAL_MS, signal)
@@ -310,13 +317,14 @@ async function readEvidence(
   { state, services }: DeployView,
   { tools, isReachable, unchanged }: DeployGuardDeps,
   signal: AbortSignal,
-): Promise<ProbeResult | null> {
-  const { probe } = await requestSite(site, state, tools, signal, site.workingAddress)
-  if (hasResponded(probe)) return probe
+): Promise<SiteResponse | null> {
+  const response = await requestSite(site, state, tools, signal, site.workingAddress)
+  const { probe } = response
+  if (hasResponded(probe)) return response
   if (!('address' in probe)) return null
   // A deploy cannot close the port of a proxy that it leaves alone.
   const isProxyUpdated = services.some(({ id }) => id === site.proxy?.id && !unchanged.includes(id))
   const isClosed = (probe.kind === 'refused' || probe.kind === 'silent') && probe.port === undefined
   if (isClosed && site.proxy !== undefined && !isProxyUpdated) return null
-  return (await isReachable(signal)) ? probe : null
+  return (await isReachable(signal)) ? response : null
 }

@@ -211,7 +211,7 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
     for (const stack of ['shop', 'stage'])
       await expectSite(stack, { state: 'down', cause: 'route', text: both })
     dockerOn(1, 'service', 'rm', 'stage_web')
-    await expectSite('shop', { state: 'up', text: 'No certificate is configured' })
+    await expectSite('shop', { state: 'up', text: 'Traefik serves its default certificate' })
   })
 
   it('fails a rotation that breaks a site, and keeps the old version', async () => {

@@ -25,6 +25,7 @@ export interface Site {
   readonly isAnsweredByProxy?: boolean
   /** True if neither the router nor an entry point requests certificates. */
   readonly hasNoResolver?: boolean
+  readonly hasLostCertificate?: boolean
   readonly hasHealthCheck?: boolean
   /** Where the URL comes from. Omitted for an app's published port. */
   readonly source?: 'route' | 'label' | undefined
@@ -346,6 +347,14 @@ export function diagnoseSite(
     )
   if (code >= 500)
     return result('bad', 'service', `Responds with ${code}`, `Check the logs of ${site.app}.`, extra)
+  if (site.hasLostCertificate === true && (servedCertificate?.validTo.getTime() ?? 0) > now)
+    return result(
+      'bad',
+      'certificate',
+      'Certificate lost',
+      `${destination} no longer serves a valid certificate for ${hostname}. Check the logs of ${proxy?.name ?? site.app}. If you replaced a certificate or its key, check that they match.`,
+      extra,
+    )
   if (certificate?.expiresSoon === true) {
     const hint =
       diagnostics.traefikError ?? 'Renew the certificate. If Traefik manages it, check Traefik’s logs.'
@@ -373,8 +382,8 @@ export function diagnoseSite(
       ? result(
           'warn',
           'certificate',
-          'No certificate is configured',
-          'Traefik serves its default certificate. Set the router’s tls.certresolver label, or add a certificate to Traefik.',
+          'Traefik serves its default certificate',
+          `Traefik has no usable certificate for ${hostname}. If you gave it one, check its logs, and that the key matches. Otherwise, set the router’s tls.certresolver label.`,
         )
       : result(
           'warn',

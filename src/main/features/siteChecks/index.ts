@@ -27,6 +27,7 @@ import { createCheckTools } from './siteCheckTransport.ts'
 import { guardDeploy, REQUEST_TIMEOUT_MS, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
 import { findCrash } from './findCrash.ts'
 import { isRequested, listSites, selectProjectSites, type ListedSite } from './listSites.ts'
+import { certificateHistory } from './lostCertificate.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 
@@ -100,6 +101,11 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
           store.database,
           `working sites of ${id}`,
           z.record(z.string(), z.string()),
+        ),
+        certificates: storedDocument(
+          store.database,
+          `site certificates of ${id}`,
+          z.record(z.string(), certificateHistory),
         ),
         check: (site, history, signal) =>
           checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
@@ -185,7 +191,8 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
       const tools = createCheckTools(core, connectionId)
       return Promise.all(
         selectProjectSites(sitesOf(connectionId, state), stack).map(async (site) => {
-          const { check } = await checkSite(site, state, tools, signal, NO_HISTORY)
+          const target = monitorOf(connectionId).withCertificateHistory(site)
+          const { check } = await checkSite(target, state, tools, signal, NO_HISTORY)
           return { ...check, url: site.url }
         }),
       )

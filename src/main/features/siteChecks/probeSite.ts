@@ -18,6 +18,7 @@ const errorWithCode = z.object({ code: z.string() })
 
 export interface Certificate {
   readonly trusted: boolean
+  readonly matchesHost?: boolean
   readonly subject: string
   readonly issuer: string
   readonly validFrom?: Date
@@ -173,7 +174,7 @@ async function sendRequest(
       request.on('response', done).on('error', fail).on('close', fail)
     })
     const responseMs = Math.round(performance.now() - startedAt)
-    const certificate = response.socket instanceof TLSSocket ? certificateOf(response.socket) : null
+    const certificate = response.socket instanceof TLSSocket ? certificateOf(response.socket, name) : null
     const code = response.statusCode ?? 0
     const isPlain404 = code === 404 && (await readFirstChunk(response)).trim() === '404 page not found'
     response.destroy()
@@ -206,16 +207,12 @@ async function readFirstChunk(response: IncomingMessage): Promise<string> {
   return ''
 }
 
-function certificateOf(socket: TLSSocket): Certificate {
-  const {
-    subject,
-    issuer,
-    valid_from: validFrom,
-    valid_to: validTo,
-    fingerprint256: fingerprint,
-  } = socket.getPeerCertificate()
+function certificateOf(socket: TLSSocket, host: string): Certificate {
+  const peer = socket.getPeerCertificate()
+  const { subject, issuer, valid_from: validFrom, valid_to: validTo, fingerprint256: fingerprint } = peer
   return {
     trusted: socket.authorized,
+    matchesHost: tls.checkServerIdentity(host, peer) === undefined,
     subject: formatList([subject?.CN ?? []].flat()),
     issuer: formatList([issuer?.O ?? issuer?.CN ?? []].flat()),
     validFrom: new Date(validFrom),

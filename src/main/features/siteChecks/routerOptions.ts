@@ -22,7 +22,7 @@ const listAccessMiddlewares = memoize(
     ),
 )
 
-export function readRouterOptions({ service, router }: ServiceSite) {
+export function readRouterOptions({ service, router, proxy }: ServiceSite) {
   const definitions = readDefinitions(service.labels)
   const found = linkRouters(service.name, definitions).find(
     ({ protocol, name }) => protocol === 'http' && name.toLowerCase() === router,
@@ -32,9 +32,11 @@ export function readRouterOptions({ service, router }: ServiceSite) {
   )
   // Without router labels, Traefik creates a router for the only service.
   const target = services.find(({ name }) => found === undefined || name === toLocalName(found.target ?? ''))
+  const resolver = found?.options.get('tls.certresolver')
   return {
     middlewares: splitList(found?.options.get('middlewares')).map(toLocalName),
-    hasResolver: found?.options.has('tls.certresolver') === true,
+    resolver,
+    hasNoResolver: resolver === undefined && proxy?.traefik?.hasDefaultResolver === false,
     port: router === null ? undefined : target?.options.get('loadbalancer.server.port'),
     portLabel: target && `${target.prefix}.loadbalancer.server.port`,
   }

@@ -4,6 +4,7 @@ import { observeSites } from '../alerts/observeRecovery.ts'
 import { siteFindings } from '../../core/state/health/siteFindings.ts'
 import { checkSite } from './checkSite.ts'
 import { listSites } from './listSites.ts'
+import type { CertificateHistory } from './lostCertificate.ts'
 import type { ProbeResult } from './probeSite.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
 import { readRouteFacts } from '../../../shared/network/traefikSettings.ts'
@@ -33,6 +34,7 @@ function startMonitor(
   count = 1,
   service: Partial<Service> = {},
   proxy: Partial<Service> = {},
+  certificates: Record<string, CertificateHistory> = {},
 ) {
   const state = sampleState({
     nodes: [sampleNode({})],
@@ -69,6 +71,7 @@ function startMonitor(
   const monitor = new SiteMonitor({
     intervalMs: CHECK_INTERVAL_MS,
     workingAddresses: { read: () => ({ ...saved }), write: (next) => void Object.assign(saved, next) },
+    certificates: { read: () => certificates, write: (next) => void Object.assign(certificates, next) },
     isReachable: async () => network.isOnline,
     check: (site, history) =>
       checkSite(
@@ -251,4 +254,17 @@ test('warns about IPv6 next to the address, without a finding', async () => {
   network.lacksIpv6 = true
   expect(await respond(ok)).toEqual([])
   expect(read().sites).toMatchObject([{ state: 'up', cause: 'dns', text: 'Does not work over IPv6' }])
+})
+
+test('a lost certificate is an outage, also if it was lost while Swarmdeck was closed', async () => {
+  const [saved, certificates] = [{}, {}]
+  const validTo = new Date(Date.now() + 365 * 86_400_000)
+  const names = { subject: 'TRAEFIK DEFAULT CERT', issuer: '', fingerprint: '' }
+  const fallback = { ...ok, certificate: { ...names, trusted: false, validTo } }
+  const { respond } = startMonitor(saved, 1, {}, {}, certificates)
+  expect(await respond(fallback)).toEqual([])
+  await respond(withCertificate(1, 80))
+  const restarted = startMonitor(saved, 1, {}, {}, certificates)
+  expect(await restarted.respond(fallback)).toEqual(['siteDown certificate web'])
+  expect(await restarted.respond(withCertificate(1, 80))).toEqual([])
 })

@@ -7,6 +7,7 @@ import { Semaphore } from '../../core/jobs/semaphore.ts'
 import type { SiteHistory, SiteResult } from './checkSite.ts'
 import { describeProblem } from './diagnoseSite.ts'
 import { isRequested, type ListedSite } from './listSites.ts'
+import type { CertificateHistory, CertifiedSite } from './lostCertificate.ts'
 import { hasResponded } from './probeSite.ts'
 
 export const CHECK_INTERVAL_MS = 60_000
@@ -25,7 +26,11 @@ const MAX_SLOT_TIME_MS = 1000
 export const FAILURES_TO_CONFIRM = 3
 
 export interface SiteMonitorDeps {
-  readonly check: (site: ListedSite, history: SiteHistory, signal: AbortSignal) => Promise<SiteResult>
+  readonly check: (
+    site: ListedSite & CertifiedSite,
+    history: SiteHistory,
+    signal: AbortSignal,
+  ) => Promise<SiteResult>
   /**
    * Tests whether Swarmdeck can reach the cluster. If the cluster is unreachable, a failed check does not
    * prove that a site is down.
@@ -36,10 +41,14 @@ export interface SiteMonitorDeps {
    * Stores the IP address at which each site last worked. A 404 from Traefik counts as a failure only for a site
    * that has worked before, so this information must survive a restart of Swarmdeck.
    */
-  readonly workingAddresses: {
-    readonly read: () => Record<string, string> | null
-    readonly write: (addresses: Record<string, string>) => void
-  }
+  readonly workingAddresses: SiteStore<string>
+  readonly certificates: SiteStore<CertificateHistory>
+}
+
+/** Stores a value for each site's key. */
+interface SiteStore<Value> {
+  readonly read: () => Record<string, Value> | null
+  readonly write: (values: Record<string, Value>) => void
 }
 
 type Outcome = Omit<MonitoredSite, 'url' | 'serviceId' | 'service' | 'stack' | 'proxyId'>
@@ -48,6 +57,7 @@ interface SiteRecord {
   site: ListedSite
   outcome: Outcome
   workingAddress: string | null
+  certified: CertificateHistory | undefined
   /** The number of consecutive failed checks that have not been reported yet. */
   failures: number
   /** The time of the next check. Infinity while a check is running. */
@@ -69,31 +79,40 @@ export class SiteMonitor {
   readonly #slots = new Semaphore(CONCURRENT_CHECKS)
   #records = new Map<string, SiteRecord>()
   #savedAddresses: Record<string, string>
+  #savedCertificates: Record<string, CertificateHistory>
 
   constructor(deps: SiteMonitorDeps) {
     this.#deps = deps
     this.#savedAddresses = deps.workingAddresses.read() ?? {}
+    this.#savedCertificates = deps.certificates.read() ?? {}
   }
 
-  /**
-   * Saves the address at which each site was last reachable, if any address has changed. Call after `poll`.
-   */
+  /** Saves the sites' working addresses and certificate histories, if they have changed. Call after `poll`. */
   save(): void {
     const addresses: Record<string, string> = {}
-    for (const [key, { workingAddress }] of this.#records)
+    const certificates: Record<string, CertificateHistory> = {}
+    for (const [key, { workingAddress, certified }] of this.#records) {
       if (workingAddress !== null) addresses[key] = workingAddress
-    if (isDeepStrictEqual(addresses, this.#savedAddresses)) return
-    this.#deps.workingAddresses.write(addresses)
+      if (certified !== undefined) certificates[key] = certified
+    }
+    if (!isDeepStrictEqual(addresses, this.#savedAddresses)) this.#deps.workingAddresses.write(addresses)
     this.#savedAddresses = addresses
+    if (!isDeepStrictEqual(certificates, this.#savedCertificates)) this.#deps.certificates.write(certificates)
+    this.#savedCertificates = certificates
+  }
+
+  withCertificateHistory(site: ListedSite): ListedSite & CertifiedSite {
+    return { ...site, certified: this.#records.get(site.key)?.certified ?? this.#savedCertificates[site.key] }
   }
 
   /**
    * Called when a deploy has broken the site. The next poll checks the site, and reports a failure without the
    * usual retries.
    */
-  expectFailure({ key }: ListedSite): void {
+  expectFailure({ key, certified }: ListedSite & CertifiedSite): void {
     const record = this.#records.get(key)
     if (record === undefined) return
+    record.certified ??= certified
     record.failures = FAILURES_TO_CONFIRM - 1
     if (record.dueAt !== Infinity) record.dueAt = 0
   }
@@ -134,6 +153,7 @@ export class SiteMonitor {
         site,
         outcome: PENDING,
         workingAddress: this.#savedAddresses[site.key] ?? null,
+        certified: this.#savedCertificates[site.key],
         failures: 0,
         dueAt: 0,
       }
@@ -162,7 +182,9 @@ export class SiteMonitor {
     const listKnownSites = () =>
       [...this.#records.values()].flatMap((each) => (each.workingAddress === null ? [] : [each.site]))
     const history = { workingAddress: record.workingAddress, listKnownSites }
-    const { probe, check, workingAddress } = await this.#deps.check(site, history, signal)
+    const target = this.withCertificateHistory(site)
+    const { probe, check, workingAddress, certified } = await this.#deps.check(target, history, signal)
+    record.certified = certified ?? record.certified
     record.workingAddress = workingAddress
     const { status, ...details } = check
     if (probe.kind === 'blocked') {

@@ -174,6 +174,8 @@ export const traefikSettings = z.object({
   ruleSyntax: z.enum(['v2', 'v3']),
   /** Whether an entry point requests certificates for its routers. */
   hasDefaultResolver: z.boolean(),
+  /** The `caServer` options of the certificate resolvers, separated by commas. */
+  acmeServers: z.string().optional(),
 })
 export type TraefikSettings = z.infer<typeof traefikSettings>
 
