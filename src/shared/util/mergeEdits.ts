@@ -11,6 +11,13 @@ export function mergeLists<T>(current: readonly T[], from: readonly T[], to: rea
   ]
 }
 
+/** Returns a field that the form and someone else have set to different values. */
+export const findConflict = (current: object, from: object, to: object): string | undefined =>
+  Object.keys({ ...from, ...to }).find((key) => {
+    const [theirs, original, mine] = [current, from, to].map((each): unknown => Reflect.get(each, key))
+    return !isSame(mine, original) && !isSame(theirs, original) && !isSame(theirs, mine)
+  })
+
 /** If both have changed a field, the form's value wins. */
 export function mergeFields<T extends object>(current: T, from: object, to: T): T {
   const merged = { ...current }

@@ -44,6 +44,21 @@ test('applies only the edits, and keeps the changes of others', () => {
   })
 })
 
+test.each([
+  ['changed', { UNTOUCHED: '1' }, { UNTOUCHED: 'mine' }],
+  ['removed', { UNTOUCHED: '1' }, {}],
+  ['added', {}, { UNTOUCHED: 'mine' }],
+])('refuses a %s variable that someone else has set meanwhile', (_, from, env) => {
+  expect(() => mergeSettings({ ...app, env, from: { env: from } }, spec, state)).toThrow(
+    'The variable UNTOUCHED of shop changed in the meantime.',
+  )
+})
+
+test('accepts the same change as someone else’s', () => {
+  const action = { ...app, env: { UNTOUCHED: 'theirs' }, from: { env: { UNTOUCHED: '1', GONE: '1' } } }
+  expect(mergeSettings(action, spec, state).env).toMatchObject({ UNTOUCHED: 'theirs' })
+})
+
 test('a script without `from` still replaces all variables', () => {
   expect(mergeSettings({ ...app, env: { A: '1' } }, spec, state).env).toEqual({ A: '1' })
 })

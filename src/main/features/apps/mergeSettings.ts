@@ -2,7 +2,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { getProxyNetwork, readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import { mergeFields, mergeLists } from '../../../shared/util/mergeEdits.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { findConflict, mergeFields, mergeLists } from '../../../shared/util/mergeEdits.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { attachmentsOf } from './appNetworks.ts'
@@ -19,7 +20,18 @@ export function mergeSettings(
   const { env, secrets, volumes, networks, buildSecrets, address } = action
   const labels = labelsOf(spec)
   const merged = { ...action }
-  if (env && from.env) merged.env = mergeFields(variablesOf(spec), from.env, env)
+  if (env && from.env) {
+    const conflict = findConflict(variablesOf(spec), from.env, env)
+    if (conflict !== undefined)
+      throw new AppError(
+        'engine.conflict',
+        `The variable ${conflict} of ${action.app} changed in the meantime.`,
+        {
+          hint: 'Check its current value, and then make your change again.',
+        },
+      )
+    merged.env = mergeFields(variablesOf(spec), from.env, env)
+  }
   if (secrets && from.secrets)
     merged.secrets = mergeLists(
       secretsOf(spec).map(({ name }) => name),

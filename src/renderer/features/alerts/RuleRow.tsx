@@ -23,7 +23,11 @@ export interface RuleRowProps {
 
 export function RuleRow({ rule, channels, alerts, differsOn, onEdit }: RuleRowProps) {
   const client = useClient()
-  const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next))
+  const save = useRuleChange(async (on: boolean) => {
+    // Someone else may have changed or removed the rule since the page loaded it.
+    const current = (await client.alerts.rules()).rules.find(({ id }) => id === rule.id)
+    if (current !== undefined) await client.alerts.saveRule({ ...current, on })
+  })
   const channelNames = channels.filter(({ id }) => rule.channels.includes(id)).map(({ name }) => name)
   const description =
     differsOn === undefined
@@ -53,9 +57,7 @@ export function RuleRow({ rule, channels, alerts, differsOn, onEdit }: RuleRowPr
         checked={rule.on}
         disabled={save.isPending}
         aria-label={`Enable ${rule.name}`}
-        onChange={(event) =>
-          save.mutate({ ...rule, on: event.currentTarget.checked }, { onError: notifyError })
-        }
+        onChange={(event) => save.mutate(event.currentTarget.checked, { onError: notifyError })}
       />
     </li>
   )

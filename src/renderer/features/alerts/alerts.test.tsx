@@ -139,6 +139,31 @@ it('keeps the changes that a colleague made to a rule while its form was open', 
   )
 })
 
+it('a rule’s switch keeps a channel that someone else has added', async () => {
+  let stored: AlertRule = {
+    id: 'away',
+    name: 'Unreachable',
+    on: true,
+    when: { kind: 'away' },
+    minutes: 0,
+    only: [],
+    channels: ['ops'],
+    remindHours: 0,
+  }
+  const view = renderCluster(<AlertsPage />, {
+    answers: {
+      'alerts.rules': () => ({ rules: [stored], channels: [channel] }),
+      'alerts.watch': () => [[]],
+      'alerts.saveRule': () => undefined,
+    },
+  })
+  await userEvent.click(await screen.findByRole('button', { name: /Show rules/ }))
+  const toggle = await screen.findByRole('switch', { name: 'Enable Unreachable' })
+  stored = { ...stored, channels: ['ops', 'pager'] }
+  await userEvent.click(toggle)
+  await waitFor(() => expect(view.inputsOf('alerts.saveRule')).toEqual([{ ...stored, on: false }]))
+})
+
 it('matches alerts to rules by ID, even if another rule now has the name', async () => {
   const rule: AlertRule = {
     id: 'node',
