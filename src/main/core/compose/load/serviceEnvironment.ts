@@ -3,7 +3,7 @@
 import type { ComposeLocation } from '../../../../shared/model/swarm/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
-import { isLiteralEnvFile } from './parseEnvStatement.ts'
+import { isLiteralEnvFile } from '../../../../shared/compose/parseEnvStatement.ts'
 import type { Files } from './stackFileLookup.ts'
 import type { Path, Problems } from './problems.ts'
 import { nullableMappingOf, setOwn, textOf, textOrTextsOf } from './valueReader.ts'

@@ -10,7 +10,7 @@ import {
   textIn,
   textOf,
 } from '../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
 import { cleanPath } from '../load/paths.ts'
 import { resolvePlain } from '../load/scalars.ts'
 import type { Scope } from './scope.ts'

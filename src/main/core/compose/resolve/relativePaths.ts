@@ -9,7 +9,7 @@ import {
   textOf,
   valueOf,
 } from '../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
 import { cleanPath, hasDriveLetter, normalizeMountSource } from '../load/paths.ts'
 import { toList } from './mergeRules.ts'
 import { expandPath, type Scope } from './scope.ts'

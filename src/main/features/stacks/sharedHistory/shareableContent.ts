@@ -4,7 +4,7 @@ import type { StackFile, StackSource } from '../../../../shared/model/swarm/stac
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { bytesOf } from '../../../core/compose/load/decodeText.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
-import { isLiteralEnvFile } from '../../../core/compose/load/parseEnvStatement.ts'
+import { isLiteralEnvFile } from '../../../../shared/compose/parseEnvStatement.ts'
 import { escapeTemplate } from '../../../core/compose/swarmTemplates.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'

@@ -8,7 +8,7 @@ import {
   UNCHECKED_FIRST_VISIT,
   type TemplateField,
 } from '../../../../shared/model/apps/template.ts'
-import { escapeDollars } from '../../../core/compose/load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../shared/compose/parseEnvStatement.ts'
 import { generateValue } from './generateValue.ts'
 import { parseLenientToml } from './lenientToml.ts'
 import {

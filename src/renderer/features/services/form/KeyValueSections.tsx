@@ -3,6 +3,7 @@ import { ActionIcon, Button, Popover, Textarea, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { Fragment, useState, type ComponentProps } from 'react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { parseEnvStatement } from '../../../../shared/compose/parseEnvStatement.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
@@ -49,7 +50,7 @@ function PasteVariables({
 }) {
   const [opened, setOpened] = useState(false)
   const [text, setText] = useState('')
-  const variables = parseEnvFile(text)
+  const { variables, error } = parseEnvFile(text)
   return (
     <Popover opened={opened} onChange={setOpened} position="bottom-start" width={420} trapFocus>
       <Popover.Target>
@@ -66,6 +67,7 @@ function PasteVariables({
           maxRows={14}
           classNames={{ input: classes.mono ?? '' }}
           value={text}
+          error={error}
           data-autofocus
           onChange={(event) => setText(event.currentTarget.value)}
         />
@@ -276,21 +278,25 @@ export function PairRows({
 }
 
 /**
- * Supports the `export` prefix, comments and quoted values. References to other variables are not expanded.
- * If a name appears twice, the last value wins.
+ * Reads the text as Compose reads `.env`, but does not expand references to other variables. Returns no variables if
+ * a line is not an assignment, because it may be a part of a value.
  */
-export function parseEnvFile(text: string): ReadonlyArray<readonly [name: string, value: string]> {
-  const variables = text.split(/\r?\n/).flatMap((line) => {
-    const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []
-    return name === undefined || rest === undefined ? [] : [[name, parseEnvValue(rest)] as const]
-  })
-  return [...new Map(variables)]
-}
-
-function parseEnvValue(text: string): string {
-  const [, single, double] = /^(?:'([^']*)'|"((?:[^"\\]|\\.)*)")\s*(?:#.*)?$/.exec(text) ?? []
-  if (single !== undefined) return single
-  if (double !== undefined)
-    return double.replaceAll(/\\(.)/g, (_, char: string) => (char === 'n' ? '\n' : char))
-  return text.replace(/\s+#.*$/, '')
+export function parseEnvFile(pasted: string): {
+  readonly variables: Array<[string, string]>
+  readonly error?: string
+} {
+  const text = pasted.replace(/\r\n?/g, '\n')
+  const variables = new Map<string, string>()
+  for (let offset = 0; offset < text.length;) {
+    const { name, value, end, hasBadQuotes } = parseEnvStatement(text, offset)
+    if (name !== null && value !== null) variables.set(name, value.replaceAll('$$', '$'))
+    else if (!/^\s*(?:#|$)/.test(text.slice(offset, end))) {
+      const problem = hasBadQuotes
+        ? 'has an unmatched quote.'
+        : 'is not NAME=value. Put a value with several lines in quotes.'
+      return { variables: [], error: `Line ${text.slice(0, end).split('\n').length} ${problem}` }
+    }
+    offset = end + 1
+  }
+  return { variables: [...variables] }
 }

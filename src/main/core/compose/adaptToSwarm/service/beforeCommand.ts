@@ -20,7 +20,7 @@ import {
   textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { uniqueName } from '../generatedNames.ts'
 import { createRuleContext, dropPath, imageOf, type RuleContext } from '../ruleContext.ts'
 import { setAssignment, toAssignments } from './assignments.ts'

@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { DATA_FOLDERS_CHOICE, findDataFolder } from '../../../../../shared/storage/dataFolders.ts'
 import { quoted, seqIn } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { isAtOrBelow, isPlaceholder, pathInFolder } from '../../mountedFiles.ts'
 import { expandVariables, findChoice, type AdaptContext, type RuleContext } from '../ruleContext.ts'
 import { decideBind } from './decideBind.ts'

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../../../shared/model/swarm/stack.ts'
 import { releasedRevision, translateFiles } from '../../../../../testing/compose/translatedProject.ts'
-import { LITERAL_HEADER } from '../../load/parseEnvStatement.ts'
+import { LITERAL_HEADER } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { loadStack } from '../../loadStack.ts'
 
 const project = (text: string, rest = '') => ({

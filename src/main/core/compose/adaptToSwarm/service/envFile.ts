@@ -1,6 +1,6 @@
 // Adapts `env_file`. The loader reads a project's env files as Compose does, but accepts only their paths.
 import { isMap, isSeq } from 'yaml'
-import { escapeDollars, LITERAL_HEADER } from '../../load/parseEnvStatement.ts'
+import { escapeDollars, LITERAL_HEADER } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { toProjectPath, readReferencedFile } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {

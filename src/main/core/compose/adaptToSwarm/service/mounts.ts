@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { isScalar, isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { expandPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
   dropKey,

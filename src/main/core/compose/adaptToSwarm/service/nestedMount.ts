@@ -2,7 +2,7 @@
 import { posix } from 'node:path'
 import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import { mapping, plainScalar, quoted } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { isAtOrBelow, pathInFolder } from '../../mountedFiles.ts'
 import { imageOf, type Choice } from '../ruleContext.ts'
 import { decideBind, hasContent } from './decideBind.ts'

@@ -12,7 +12,7 @@ import {
 } from '../../../../../shared/yaml/yamlNodes.ts'
 import { FOLDER_LIMITS } from '../../folderManifest.ts'
 import { isAtOrBelow } from '../../mountedFiles.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
 import { digestFiles, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { folderLabel } from '../../../../../shared/compose/folderVolumes.ts'

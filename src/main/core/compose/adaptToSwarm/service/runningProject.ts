@@ -11,7 +11,7 @@ import {
   setKey,
   textIn,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { cleanPath, resolveInFolder } from '../../load/paths.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import { parseMount, resolveMount, targetOf } from './parseMount.ts'

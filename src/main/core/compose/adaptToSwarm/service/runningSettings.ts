@@ -10,7 +10,7 @@ import {
   textsOf,
   valueOf,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { Problems } from '../../load/problems.ts'
 import { readServiceEnvFile } from '../../load/serviceEnvironment.ts'
 import { SourceText } from '../../load/yamlTree.ts'

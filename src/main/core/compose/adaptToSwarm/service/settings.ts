@@ -1,6 +1,6 @@
 // Adapts the remaining service settings: environment, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { Problems } from '../../load/problems.ts'
 import { readAssignments } from '../../load/variables.ts'
 import { SourceText } from '../../load/yamlTree.ts'

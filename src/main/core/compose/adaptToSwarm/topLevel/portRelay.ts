@@ -11,7 +11,7 @@ import {
 } from '../../../../../shared/network/portRelay.ts'
 import { STACK_LABEL } from '../../../../../shared/util/dockerLabels.ts'
 import { ensureMap, hasKey, mapIn, plainScalar, setKey } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { uniqueName } from '../generatedNames.ts'
 import type { AdaptContext } from '../ruleContext.ts'
 import { networksOf } from '../service/networking.ts'

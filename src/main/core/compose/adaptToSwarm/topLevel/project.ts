@@ -9,7 +9,7 @@ import {
   type ProjectRecord,
 } from '../../../../../shared/compose/projectRecord.ts'
 import { list, plainScalar, quoted, dropKey } from '../../../../../shared/yaml/yamlNodes.ts'
-import { escapeDollars } from '../../load/parseEnvStatement.ts'
+import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { applyProfiles } from '../../resolve/profiles.ts'
 import {
   expandVariables,
