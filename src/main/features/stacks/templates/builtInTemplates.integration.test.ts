@@ -4,6 +4,7 @@ import { parse } from 'yaml'
 import { z } from 'zod'
 import { databaseKindOf } from '../../../../shared/databases/databaseStorage.ts'
 import { pinnedImages } from '../../../../shared/imageTags.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { firstVisit, type TemplateAnswers } from '../../../../shared/model/apps/template.ts'
 import { contract } from '../../../../shared/contract/index.ts'
@@ -13,8 +14,9 @@ import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import * as inheritedVariables from '../revisions/inheritedVariables.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
-import { findDeployedOrigin } from './accessInstructions.ts'
+import { describeFirstVisit, findDeployedOrigin } from './accessInstructions.ts'
 import { builtInTemplates } from './builtIn/index.ts'
 import { toShareableContent } from '../sharedHistory/shareableContent.ts'
 
@@ -272,6 +274,17 @@ it.each(['syncthing', 'ntfy', 'gitea', 'vikunja'])(
     expect(origin && template?.firstVisitOf?.({ ...origin, files: {}, compose: '' }, {}).access).toBe('open')
   },
 )
+
+it('does not call a stack unreachable once it publishes a port', async () => {
+  const { template: origin } = await fill('cron-job')
+  const template = builtInTemplates.find(({ entry }) => entry.id === 'cron-job')
+  const accessWith = (ports: Service['ports']) => {
+    const state = sampleState({ services: [sampleService({ stack: 'jobs', ports })] })
+    return origin && describeFirstVisit('jobs', origin, template, state, {}).access
+  }
+  expect(accessWith([])).toBe('none')
+  expect(accessWith([{ target: 80, published: 8080, protocol: 'tcp', mode: 'host' }])).toBe('unknown')
+})
 
 it('describes the running revision instead of an update that was rolled back', async () => {
   const source = await fill('ntfy')
