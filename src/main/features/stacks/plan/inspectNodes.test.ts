@@ -65,6 +65,27 @@ it('lists containers once per node for both volumes and ports', async () => {
   expect(holders.get('node1')).toEqual([{ container: 'nginx', service: null, port: '80/tcp' }])
 })
 
+it.each([
+  [true, 'ipvs:no', ['node1']],
+  [true, 'ipvs:yes', []],
+  [true, '', []],
+  [false, 'ipvs:no', []],
+])('checks for IPVS only on request (%s, %j)', async (checksIpvs, stdout, expected) => {
+  fake = await fakeEngine(() => ({ body: [] }))
+  const host = stub<Host>({
+    engine: async () => fake.engine,
+    shell: async () => ({ run: async () => ({ stdout }) }),
+  })
+  const { withoutIpvs } = await inspectNodes(
+    { ...emptyClusterState({ state: 'idle' }), nodes: new Map([['node1', sampleNode({ id: 'node1' })]]) },
+    'shop',
+    { volumes: new Set(), ports: new Set(['80/tcp']), checksIpvs },
+    async () => host,
+    new AbortController().signal,
+  )
+  expect(withoutIpvs).toEqual(expected)
+})
+
 it('finds the helper of an unfinished fill', async () => {
   const { volumes } = await inspect(['shop_data', 'other'], [])
   expect(volumes.get('node1')?.map(({ fillHelper }) => fillHelper)).toEqual([

@@ -18,6 +18,7 @@ import { boundFolderOf } from '../../../../shared/storage/hostPaths.ts'
 import { inspectImage } from '../../../core/docker/api/images.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { ipvsCheckScript } from '../../../core/nodeConnections/readSystemDetails.ts'
 import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import { parseLiveNetwork, type LiveNetwork } from './readLiveSwarm.ts'
@@ -57,6 +58,8 @@ export interface NodeInspection {
   readonly hostPaths?: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>> | undefined
   /** The requested images that each node has. */
   readonly images?: ReadonlyMap<string, readonly string[]>
+  /** The IDs of the nodes that lack the ip_vs kernel module. */
+  readonly withoutIpvs?: readonly string[]
 }
 
 export interface NodeQuery {
@@ -68,6 +71,7 @@ export interface NodeQuery {
   readonly paths?: readonly string[]
   readonly images?: readonly string[]
   readonly networks?: readonly string[]
+  readonly checksIpvs?: boolean
   /** Its containers hold no ports. */
   readonly replacedProject?: ProjectOnNode | undefined
   /** The nodes to inspect. Defaults to all nodes. */
@@ -100,6 +104,7 @@ async function inspectOnce(
     paths,
     images: imageNames = [],
     networks = [],
+    checksIpvs = false,
     replacedProject,
     nodeIds,
   }: NodeQuery,
@@ -113,10 +118,17 @@ async function inspectOnce(
   const images = new Map<string, readonly string[]>()
   const standaloneVolumes = new Map<string, readonly StandaloneVolume[]>()
   const localNetworks = new Map<string, readonly LiveNetwork[]>()
-  if (names.size + ports.size + networks.length === 0 && !paths?.length) return { volumes, holders }
+  const withoutIpvs: string[] = []
+  if (names.size + ports.size + networks.length === 0 && !paths?.length && !checksIpvs)
+    return { volumes, holders }
   const deadline = withTimeout(
     signal,
-    timeoutMs ?? (paths?.length ? PATHS_TIMEOUT_MS : names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS),
+    timeoutMs ??
+      (paths?.length
+        ? PATHS_TIMEOUT_MS
+        : names.size === 0 && !checksIpvs
+          ? PORTS_ONLY_TIMEOUT_MS
+          : TIMEOUT_MS),
   )
   const nodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),
@@ -149,6 +161,11 @@ async function inspectOnce(
       id,
       all.map(parseLiveNetwork).filter(({ name }) => networks.includes(name)),
     )
+  }
+  const readIpvs = async (id: string, host: Host) => {
+    const output =
+      checksIpvs && (await (await host.shell(deadline)).run(ipvsCheckScript, { signal: deadline }))
+    if (output && output.stdout.includes('ipvs:no')) withoutIpvs.push(id)
   }
   const readVolumesAndPorts = async (id: string, host: Host) => {
     const engine = await host.engine(deadline)
@@ -190,7 +207,12 @@ async function inspectOnce(
   const inspection = forEachConcurrent(nodes, CONCURRENCY, async ({ id }) => {
     try {
       const host = await nodeHost(id, deadline)
-      await Promise.allSettled([readVolumesAndPorts(id, host), readImages(id, host), readNetworks(id, host)])
+      await Promise.allSettled([
+        readVolumesAndPorts(id, host),
+        readImages(id, host),
+        readNetworks(id, host),
+        readIpvs(id, host),
+      ])
       await readPaths(id, host)
     } catch {
       // Ignore the error. The plan reports this node as not checked, and the Volumes page shows the reason.
@@ -209,6 +231,7 @@ async function inspectOnce(
     localNetworks: new Map(localNetworks),
     hostPaths: new Map(hostPaths),
     images: new Map(images),
+    withoutIpvs: [...withoutIpvs],
   }
 }
 

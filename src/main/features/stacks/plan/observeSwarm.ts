@@ -7,6 +7,7 @@ import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { shouldResolveImage, imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { listTasks } from '../../../core/docker/api/services.ts'
 import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { publishedPorts } from '../../services/index.ts'
 import { planBuiltImages } from '../build/planBuiltImages.ts'
 import { findRevisionImages, withImages } from '../revisions/revisionImages.ts'
@@ -72,9 +73,10 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     ...predecessors.values(),
   ]).map(({ name }) => name)
   // A routine deploy must not contact every node only for networks that its services already use.
+  const createsService = requests.services.some(({ name }) => !liveByName.has(name))
   const checksNetworks =
     volumeNames.length + ports.length > 0 ||
-    requests.services.some(({ name }) => !liveByName.has(name)) ||
+    createsService ||
     listNetworkNames(requests).some((name) => !live.networks.some((each) => each.name === name))
   const [imageLookups, inspection] = await Promise.all([
     lookUpImages(engine, imagesToResolve, logins, signal, deps.imageCache),
@@ -83,6 +85,8 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
       networks: checksNetworks ? listNetworkNames(requests) : [],
       ports: new Set(ports.map(({ port }) => port)),
       paths: listUnpinnedPaths(requests.services, nodes),
+      // A command has no background checks of the nodes.
+      checksIpvs: createsService,
       requiredNodeIds: listNodesToFill(requests.services, stackServices, nodes),
     }),
   ])
@@ -98,7 +102,7 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     stackServices,
     predecessors,
     liveRevisions: findLiveRevisions(deps.history, live, stack, deps.scaledByLoad),
-    state,
+    state: withMissingIpvs(state, inspection.withoutIpvs),
     nodes,
     inspection,
     built,
@@ -114,6 +118,17 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     },
   }
 }
+
+const withMissingIpvs = (state: ClusterState, nodeIds: readonly string[] = []): ClusterState =>
+  nodeIds.length === 0
+    ? state
+    : {
+        ...state,
+        pressures: [
+          ...(state.pressures ?? []).filter(({ kind, id }) => kind !== 'noMesh' || !nodeIds.includes(id)),
+          ...nodeIds.toSorted().map((id) => ({ kind: 'noMesh', id }) as const),
+        ],
+      }
 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
 
