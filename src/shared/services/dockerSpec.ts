@@ -46,6 +46,7 @@ export type ContainerSpec = Fields<{
   Env: readonly string[]
   Dir: string
   Hostname: string
+  Hosts: readonly string[]
   User: string
   Init: boolean
   StopSignal: string

@@ -46,6 +46,27 @@ it('warns about ingress ports, but not host ports, if a node lacks ip_vs', async
   expect(await warningsFor(spec)).toEqual([])
 })
 
+describe('the host’s name', () => {
+  const { nodes } = sampleState({ nodes: [node, { ...node, id: 'n2', hostname: 'node2' }] })
+  const Env = ['API=http://host.docker.internal:8080']
+  const spec = specOf({ Env, Hosts: ['host-gateway host.docker.internal'] })
+
+  it('is ambiguous if several nodes can run the service', async () => {
+    expect(await warningsFor(spec, { nodes })).toEqual([
+      expect.stringMatching(/^plan.hostGateway: .* whichever node/),
+    ])
+    expect(await warningsFor(specOf({ Env }), { nodes })).toEqual([expect.stringMatching(/does not define/)])
+  })
+
+  it.each<[string, Spec]>([
+    ['a pin', { ...spec, ...withPath(spec, ['TaskTemplate', 'Placement', 'Constraints'], ['node.id==n1']) }],
+    ['a global service', specOf(spec.TaskTemplate.ContainerSpec, { Mode: { Global: {} } })],
+    ['an address', specOf({ Env, Hosts: ['10.0.0.1 host.docker.internal'] })],
+  ])('is clear with %s', async (_, each) => {
+    expect(await warningsFor(each, { nodes })).toEqual([])
+  })
+})
+
 it.each([
   ['web:2@sha256:a', 'sha256:b', ['plan.staleDigest']],
   ['web:1.0@sha256:a', 'sha256:a', []],

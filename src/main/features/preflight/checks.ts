@@ -38,6 +38,7 @@ import { checkExistingData } from './checkExistingData.ts'
 import { checkHiddenFiles } from './checkHiddenFiles.ts'
 import { checkEmptiedMounts, checkRenamedData } from './checkProjectMounts.ts'
 import { checkSplitFolders } from './checkSplitFolders.ts'
+import { checkHostGateway } from './checkHostGateway.ts'
 import { checkHostPaths } from './checkHostPaths.ts'
 import { checkPortHolders } from './checkPortHolders.ts'
 
@@ -86,6 +87,7 @@ export const CHECKS: readonly Check[] = [
   checkPlacement,
   checkStartFirst,
   checkAddresses,
+  checkHostGateway,
   checkStartInterval,
   checkExposure,
 ]
