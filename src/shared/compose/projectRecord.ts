@@ -27,7 +27,7 @@ export const portCheckChoiceId = (service: string): string => `services.${servic
 /** The ID of the choice that is `on` if two tasks of the service may use its volumes during an update. */
 export const overlapChoiceId = (service: string): string => `services.${service}.overlap`
 /** Increase it if the same files are translated differently, so that a merge does not mistake that for an edit. */
-export const TRANSLATOR_VERSION = 4
+export const TRANSLATOR_VERSION = 5
 
 /** A `build` section. Variables are not expanded, because their values may be secret. */
 const projectBuild = z.object({

@@ -97,6 +97,8 @@ export interface ComposeService {
    * `host:ip` entries. If the file uses a list, the entries keep their order. If it uses a mapping, they are
    * sorted by host.
    */
+  /** Only a project has it, because `docker stack deploy` ignores the key. */
+  readonly security_opt?: readonly string[]
   readonly extra_hosts?: readonly string[]
   readonly healthcheck?: ComposeHealthcheck
   readonly hostname?: string

@@ -55,7 +55,7 @@ export function loadStack(source: StackSource): LoadResult {
       continue
     }
     if (validateTree(tree, minor, problems).composeOnlyCount > 0) isSwarmCompatible = false
-    warnAboutIgnoredKeys(tree, problems)
+    warnAboutIgnoredKeys(tree, problems, loaded.followsCompose)
     warnAboutNoBreakSpaces(tree, problems)
     if (hasBuildWithoutImage(tree)) isSwarmCompatible = false
   }

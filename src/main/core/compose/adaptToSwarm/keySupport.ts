@@ -163,10 +163,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   runtime: 'rule',
   scale: 'rule',
   secrets: 'kept',
-  security_opt: warned(
-    'Swarm ignores security options.',
-    'Set the options in daemon.json on the nodes (seccomp profile, no-new-privileges).',
-  ),
+  security_opt: 'rule',
   shm_size: 'rule',
   stdin_open: 'kept',
   stop_grace_period: 'kept',

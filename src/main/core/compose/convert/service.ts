@@ -27,6 +27,7 @@ import {
   restartPolicyOf,
   updateConfigOf,
 } from './deploySettings.ts'
+import { hasNoNewPrivileges } from '../securityOptions.ts'
 import { credentialSpec, convertObjectReferences } from './secretsAndConfigs.ts'
 import { convertAttachments } from './networks.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
@@ -70,7 +71,7 @@ function containerSpec(context: ConversionContext, service: ComposeService): Jso
     Privileges: {
       CredentialSpec: credentialSpec(context, service),
       SELinuxContext: null,
-      ...(isVersionBelow(context.apiVersion, '1.44') ? {} : { NoNewPrivileges: false }),
+      ...(isVersionBelow(context.apiVersion, '1.44') ? {} : { NoNewPrivileges: hasNoNewPrivileges(service) }),
     },
     ...fieldIfNotEmpty('Mounts', mountsOf(context, service)),
     ...ifDefined('Healthcheck', healthcheckOf(context, service)),

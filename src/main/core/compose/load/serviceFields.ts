@@ -323,6 +323,10 @@ const serviceRules: FieldRules<Omit<ComposeService, 'name' | 'ignored'>> = {
     ),
   },
   restart: text,
+  security_opt: {
+    read: ({ context, tree }) => (context.followsCompose ? textsOf(tree) : undefined),
+    merge: append,
+  },
   tmpfs: textOrTexts,
   ulimits: { read: ulimitsOf, merge: mergeShallow },
   volumes: {

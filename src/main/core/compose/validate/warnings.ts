@@ -1,6 +1,8 @@
 // Warns about no-break spaces and about keys that Swarm accepts but ignores.
 import { serviceKeys } from '../../../../shared/compose/serviceKeys.ts'
 import type { Problems } from '../load/problems.ts'
+import { textsOf } from '../load/valueReader.ts'
+import { isNoNewPrivileges } from '../securityOptions.ts'
 import { at, entriesOf, type MapTree } from '../load/yamlTree.ts'
 
 /** These characters look like spaces but do not separate the arguments of a command. */
@@ -28,11 +30,13 @@ export function warnAboutNoBreakSpaces(tree: MapTree, problems: Problems): void 
   }
 }
 
-export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
+export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems, isProject: boolean): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const entry of entriesOf(value)) {
       const keySchema = serviceKeys.find((each) => each.name === entry.key)
       if (keySchema === undefined || keySchema.ignored === '' || entry.key === 'restart') continue
+      if (isProject && entry.key === 'security_opt' && textsOf(entry.value)?.every(isNoNewPrivileges))
+        continue
       problems.warning(
         'ignored',
         ['services', name, entry.key],

@@ -97,7 +97,7 @@ function listFindings(
   { services, localBuilds, findings }: StackChanges,
   { requests, live, liveRevisions, state, nodes, inspection, ...observed }: ObservedSwarm,
   { problems, existingProblems }: Awaited<ReturnType<typeof runPreflight>>,
-  { stack, replacedProject, setsUpProxy }: PlanOptions,
+  { stack, file, replacedProject, setsUpProxy }: PlanOptions,
 ): PlanFinding[] {
   const items = services.map(({ item }) => item)
   const unchanged = new Set(items.flatMap(({ name, verb }) => (verb === 'leave' ? name : [])))
@@ -132,6 +132,7 @@ function listFindings(
     ...checks.findSharedNames(services, stack, live),
     ...checks.findUncheckedBuilds(services, localBuilds),
     ...checks.findKeptCredentials(services),
+    ...checks.findIgnoredSecurityOptions(services, file, nodes).map(markUnrelated),
     ...findings.keptImages,
     ...observed.findings.held,
     ...observed.findings.passwords,

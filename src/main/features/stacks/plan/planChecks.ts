@@ -15,7 +15,10 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { DesiredService, PendingPlan } from './pendingPlans.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import type { LocalBuilds } from '../../services/index.ts'
+import { findEligibleNodes, type LocalBuilds } from '../../services/index.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { hasNoNewPrivileges } from '../../../core/compose/securityOptions.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
 
 const createFinding = (
@@ -311,4 +314,30 @@ export function findCronjobLabels(
       place: null,
     },
   ]
+}
+
+/** Docker supports no-new-privileges for services since Engine 25. */
+export function findIgnoredSecurityOptions(
+  services: readonly DesiredService[],
+  file: ComposeFile,
+  nodes: readonly SwarmNode[],
+): PlanFinding[] {
+  const isOld = ({ engineVersion }: SwarmNode): boolean => Number.parseInt(engineVersion, 10) < 25
+  return services.flatMap(({ key, name, spec }) => {
+    if (!file.services.some((each) => each.name === key && hasNoNewPrivileges(each))) return []
+    const old = [
+      ...nodes.filter(({ manager }) => manager !== null),
+      ...findEligibleNodes(name, spec, nodes),
+    ].find(isOld)
+    if (old === undefined) return []
+    const message = `${name} may run without no-new-privileges, because ${old.hostname} has Docker ${old.engineVersion}.`
+    return {
+      severity: 'warning',
+      code: 'plan.securityOption',
+      message,
+      hint: 'Update Docker to 25 or later.',
+      item: name,
+      place: null,
+    }
+  })
 }

@@ -4,6 +4,7 @@ import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.t
 import { Problems } from '../../load/problems.ts'
 import { readAssignments } from '../../load/variables.ts'
 import { SourceText } from '../../load/yamlTree.ts'
+import { isNoNewPrivileges } from '../../securityOptions.ts'
 import { readReferencedFile } from '../referencedFiles.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
 import {
@@ -35,6 +36,24 @@ export function adaptSettings(context: RuleContext): void {
   adaptLabels(context)
   adaptLegacyLogging(context)
   adaptPlatform(context)
+  adaptSecurityOptions(context)
+}
+
+function adaptSecurityOptions(context: RuleContext): void {
+  const { node } = context
+  const options = textsOf(valueOf(node, 'security_opt'))
+  const kept = options.filter((each) => isNoNewPrivileges(expandVariables(context, each)))
+  if (kept.length === options.length) return
+  const { on } = context.propose({
+    key: 'security_opt',
+    effect: 'refused',
+    title: `security_opt is removed${kept.length === 0 ? '' : ', except for no-new-privileges'}`,
+    reason: 'A stack can set only no-new-privileges.',
+    hint: 'Set a seccomp profile in daemon.json on the nodes.',
+    switchable: true,
+  })
+  if (on && kept.length === 0) dropKey(node, 'security_opt')
+  else if (on) setKey(node, 'security_opt', list(kept.map(quoted)))
 }
 
 function adaptLegacyLogging(context: RuleContext): void {
