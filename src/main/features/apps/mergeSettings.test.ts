@@ -48,7 +48,7 @@ test.each([
   ['changed', { UNTOUCHED: '1' }, { UNTOUCHED: 'mine' }],
   ['removed', { UNTOUCHED: '1' }, {}],
   ['added', {}, { UNTOUCHED: 'mine' }],
-])('refuses a %s variable that someone else has set meanwhile', (_, from, env) => {
+])('refuses if the form has %s a variable that someone else has set meanwhile', (_, from, env) => {
   expect(() => mergeSettings({ ...app, env, from: { env: from } }, spec, state)).toThrow(
     'The variable UNTOUCHED of shop changed in the meantime.',
   )

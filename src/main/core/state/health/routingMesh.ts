@@ -2,6 +2,7 @@
 import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 import type { MeshCause, MeshResult } from '../../../../shared/model/setup/networkTest.ts'
 import { defaultVerifyImage } from '../../../../shared/model/setup/setupChoices.ts'
+import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type HealthFinding } from './finding.ts'
 
@@ -12,10 +13,9 @@ type MeshState = Pick<ClusterState, 'nodes' | 'pressures'>
  * any node.
  */
 export const findNodesWithoutMesh = ({ nodes, pressures = [] }: MeshState): string[] =>
-  pressures.flatMap(({ kind, id }) => {
-    const node = kind === 'noMesh' ? nodes.get(id) : undefined
-    return node?.state === 'ready' ? [node.hostname] : []
-  })
+  [...new Set(pressures.flatMap(({ kind, id }) => (kind === 'noMesh' && nodes.get(id)) || []))]
+    .flatMap(({ state, hostname }) => (state === 'ready' ? hostname : []))
+    .toSorted(byName)
 
 /** Returns the names of the services that publish a port through the routing mesh. */
 export const listMeshServices = (services: ClusterState['services']): string[] =>

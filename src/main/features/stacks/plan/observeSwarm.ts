@@ -72,8 +72,8 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
     ...stackServices,
     ...predecessors.values(),
   ]).map(({ name }) => name)
-  // A routine deploy must not contact every node only for networks that its services already use.
   const createsService = requests.services.some(({ name }) => !liveByName.has(name))
+  // A routine deploy must not contact every node only for networks that its services already use.
   const checksNetworks =
     volumeNames.length + ports.length > 0 ||
     createsService ||
@@ -124,10 +124,7 @@ const withMissingIpvs = (state: ClusterState, nodeIds: readonly string[] = []): 
     ? state
     : {
         ...state,
-        pressures: [
-          ...(state.pressures ?? []).filter(({ kind, id }) => kind !== 'noMesh' || !nodeIds.includes(id)),
-          ...nodeIds.toSorted().map((id) => ({ kind: 'noMesh', id }) as const),
-        ],
+        pressures: [...(state.pressures ?? []), ...nodeIds.map((id) => ({ kind: 'noMesh', id }) as const)],
       }
 
 const taskRecord = z.looseObject({ ServiceID: z.string() })
