@@ -1,4 +1,4 @@
-// A user whose token is limited to one stack sees only that stack, and no page sends a forbidden request.
+// Limited tokens: a user sees only what the token allows, and the pages still work.
 import { expect, test } from '../fixtures/cluster.ts'
 
 test(
@@ -45,3 +45,27 @@ test(
     expect(denied).toEqual([])
   },
 )
+
+test('a viewer’s pages work with masked values', { tag: '@browser' }, async ({ demo: { page } }) => {
+  const { origin } = new URL(page.url())
+  await page.getByRole('link', { name: 'Settings' }).click()
+  await page.getByRole('button', { name: 'New token' }).click()
+  await page.getByLabel('Name').fill('vera')
+  await page.getByRole('radiogroup', { name: 'Role' }).getByText('Viewer').click()
+  await page.getByRole('button', { name: 'Create token' }).click()
+  const token = await page.getByLabel('Token', { exact: true }).innerText()
+  await page.goto('about:blank')
+  await page.goto(`${origin}/#token=${token}`)
+  const main = page.getByRole('main')
+  await main.getByRole('link', { name: /demo/i }).first().click()
+  const sidebarLinks = page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link')
+  await expect(sidebarLinks.first()).toBeVisible()
+  for (const link of await sidebarLinks.all()) {
+    await link.click()
+    await expect(main).toHaveAttribute('data-page', (await link.getAttribute('href'))?.slice(1) ?? '')
+    await expect(main).not.toContainText('Could not load')
+  }
+  await sidebarLinks.filter({ hasText: 'Apps' }).click()
+  await main.getByRole('row').nth(1).getByRole('link').first().click()
+  await expect(main).toContainText('Auto-deploy')
+})

@@ -4,7 +4,7 @@ import { isRecord } from '../util/json.ts'
 import type { Access } from './access.ts'
 import { maskSecrets, mayBeSecret } from './mayBeSecret.ts'
 
-const MASK = '••••••'
+export const VIEWER_MASK = '••••••'
 /** IDs, names and times, which make up most of a large response. */
 const PLAIN_WORD = /^[\w.:+-]{0,40}$/
 const SETTING_FLAG = /(--(?:env|label|container-label)(?:-add)?[ =])((?:'[^']*'|\\'|[^\s'])+)/g
@@ -47,14 +47,14 @@ function mask(value: unknown, key: string): unknown {
   )
 }
 
-const maskVariable = (name: string, value: string): string => (mayBeSecret(name, value) ? MASK : value)
+const maskVariable = (name: string, value: string): string => (mayBeSecret(name, value) ? VIEWER_MASK : value)
 
 /** A Docker command names variables too. */
 const maskText = (text: string): string =>
   maskSecrets(
     text.replace(SETTING_FLAG, (match, flag: string, word: string) => {
       const [name = '', ...value] = word.replace(/^'(.*)'$/s, '$1').split('=')
-      return mayBeSecret(name, value.join('=')) ? `${flag}${name}=${MASK}` : match
+      return mayBeSecret(name, value.join('=')) ? `${flag}${name}=${VIEWER_MASK}` : match
     }),
   )
 
@@ -62,8 +62,8 @@ const maskText = (text: string): string =>
 const maskWord = (word: string, previous: unknown): string =>
   typeof previous === 'string' &&
   previous.startsWith('-') &&
-  maskSecrets(`${previous} ${JSON.stringify(word)}`) === `${previous} ${MASK}`
-    ? MASK
+  maskSecrets(`${previous} ${JSON.stringify(word)}`) === `${previous} ${VIEWER_MASK}`
+    ? VIEWER_MASK
     : maskText(word)
 
 function maskLabel(name: string, value: string): string {

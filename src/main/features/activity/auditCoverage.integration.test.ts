@@ -29,7 +29,7 @@ const EXEMPTIONS: ReadonlyArray<readonly [commands: RegExp, reason: string]> = [
 const NEEDS_SERVERS =
   /^alwaysOn\.(?!takeRule|takeBuild|takeRegistry|detach)|^setup\.(run|undo)$|^swarm\.removeBackup$|^backups\.acceptSize$|^nodes\.set(Link|Login)$|^alerts\.findTelegramChats$|^automation\.followMove$/
 
-/** The cluster's own events are recorded at any time. */
+/** The cluster's own events and the history of its tasks are recorded at any time. */
 const IGNORED_TABLES = new Set(['audit', 'sqlite_sequence', 'activity', 'task_exits', 'watched_times'])
 
 let app: MarkedApp
@@ -45,7 +45,10 @@ const readTables = (): Map<string, string> =>
       .all()
       .map(({ name }) => String(name))
       .filter((name) => !IGNORED_TABLES.has(name))
-      .map((name) => [name, JSON.stringify(app.database.prepare(`SELECT * FROM ${name}`).all())]),
+      .map((name) => {
+        const filter = name === 'documents' ? `WHERE name NOT LIKE 'data history %'` : ''
+        return [name, JSON.stringify(app.database.prepare(`SELECT * FROM ${name} ${filter}`).all())]
+      }),
   )
 const findLastEntry = async () => (await app.admin.actions.audit({ limit: 1 }))[0]?.id
 

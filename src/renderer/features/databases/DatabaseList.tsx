@@ -2,6 +2,7 @@
 import { ActionIcon, Anchor, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { Link } from 'react-router'
+import { VIEWER_MASK } from '../../../shared/access/maskForViewer.ts'
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { engines, formatMajorVersion, versionOf } from '../../../shared/databases/databaseEngines.ts'
 import {
@@ -175,14 +176,15 @@ function Database({ database, backups }: DatabaseProps) {
 }
 
 /** Shows the database URL with a masked password. The copy button copies the unmasked URL. */
-function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
+export function Connection({ database, app }: { readonly database: AppDatabase; readonly app: Service }) {
   const connectionId = useConnectionId()
   const blocked = useDisabledReason('cluster')
   const env = useEnvironmentVariables(app.id)
   const { name } = database.service
   const key = `${database.prefix}_URL`
   const url = env?.find((line) => line.startsWith(`${key}=`))?.slice(key.length + 1)
-  if (env !== null && url?.includes(`@${name}:`) !== true)
+  const isMasked = url === VIEWER_MASK
+  if (env !== null && !isMasked && url?.includes(`@${name}:`) !== true)
     return (
       <div className={classes.line}>
         <StatusLabel status="warn">{key} does not point to this database</StatusLabel>
@@ -198,7 +200,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
       <span className={typography.mono}>
         {connectionVariables(name, database, '***')[key]?.replace('***', '••••••')}
       </span>
-      {url !== undefined && <CopyButton text={url} label={`Copy ${key}`} />}
+      {url !== undefined && !isMasked && <CopyButton text={url} label={`Copy ${key}`} />}
     </div>
   )
 }
