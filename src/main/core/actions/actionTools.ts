@@ -304,6 +304,10 @@ export interface NewMount {
   readonly readOnly?: boolean
   /** The name or ID of the service, if it exists and stays on its nodes. */
   readonly service?: string | undefined
+  /** The constraints of a service that is new, or that may change its nodes. */
+  readonly constraints?: readonly string[] | undefined
+  /** Tests only these nodes, for a caller that does not need `noCopy`. */
+  readonly nodeIds?: readonly string[]
   /** Creates the folder on the share if it is missing. The check then throws unless it passes. */
   readonly createFolder?: boolean | undefined
   /** The image for the test. Defaults to BusyBox. */
@@ -313,6 +317,8 @@ export interface NewMount {
 export interface MountCheck {
   readonly noCopy: boolean
   readonly warnings: readonly string[]
+  /** The IDs of the nodes on which the share is known not to work. */
+  readonly unusableOn?: readonly string[]
 }
 
 export interface FoundVolume {

@@ -97,7 +97,7 @@ export interface Proposal {
   readonly managesData?: boolean
   /** True if the action stops or starts a stack, and so maintains the labels of its services itself. */
   readonly managesStack?: boolean
-  /** True if the preflight must test newly mounted shares. Service forms run that test themselves, to choose `nocopy`. */
+  /** True if the preflight must test shares on the nodes that are new to them. Service forms run that test themselves, to choose `nocopy`. */
   readonly hasUntestedShares?: boolean
   /** True if the action creates missing host folders. */
   readonly mayCreateFolders?: boolean

@@ -17,7 +17,7 @@ import {
   type Facts,
   type PreflightProblem,
 } from './check.ts'
-import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes, mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
@@ -83,24 +83,30 @@ export const checkShareLocation: Check = async (services, facts) => {
   return [...problems.values()]
 }
 
+/** Tests a new share on every node that may run the service, and its other shares on the nodes that it gains. */
 export const checkNewShares = forEachService(async (service, facts) => {
   const { id, name, before, after } = service
   const { checkNewMount, signal } = facts
-  if (!checkNewMount || facts.isPreview || id === null || before === null) return null
   const shares = listShareLocations(mountsOf(after))
-  const added = mountsOf(after)
-    .map(toMountFacts)
-    .filter(({ source }) => shares.has(source) && !mountsOf(before).some(({ Source }) => Source === source))
-  if (added.length === 0 || replicaCount(after) === 0) return null
-  // A node that the service leaves does not need the share.
-  const summary = summarizeSpec(after)
-  const nodes = (await facts.readRunningTasks(service)).flatMap(({ nodeId }) => facts.nodes.get(nodeId) ?? [])
-  if (nodes.length === 0 || !nodes.every((node) => mayRunWhenStarted(summary, node))) return null
+  if (!checkNewMount || facts.isPreview || shares.size === 0 || replicaCount(after) === 0) return null
+  const allowed = eligibleNodes(facts.nodes.values(), summarizeSpec(after).constraints)
+  const warnings: string[] = []
   try {
-    // Only a failed mount is certain to stop the service. It may write as a user that the test does not try.
-    for (const { source, options = {} } of added)
-      await checkNewMount({ name: source, options, service: id, readOnly: true }, signal)
-    return null
+    for (const { source, options = {} } of mountsOf(after).map(toMountFacts)) {
+      const isTested = (node: SwarmNode): boolean =>
+        before !== null &&
+        mountsOf(before).some(({ Source }) => Source === source) &&
+        mayRunWhenStarted(summarizeSpec(before), node)
+      const nodeIds = allowed.flatMap((node) => (isTested(node) ? [] : node.id))
+      if (!shares.has(source) || nodeIds.length === 0) continue
+      // Only a failed mount is certain to stop the service. It may write as a user that the test does not try.
+      const mount = { name: source, options, service: id ?? undefined, nodeIds, readOnly: true }
+      const { unusableOn = [], warnings: found } = await checkNewMount(mount, signal)
+      if (unusableOn.length === allowed.length && (await facts.readRunningTasks(service)).length > 0)
+        throw new AppError('volume.mountFailed', found.join(' '))
+      warnings.push(...found)
+    }
+    return warnings.length === 0 ? null : warning('plan.shareUnusable', name, warnings.join(' '), '')
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'volume.mountFailed') throw error
     const hint = error.hint || 'Check the share’s server and path.'

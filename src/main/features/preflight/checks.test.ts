@@ -288,10 +288,21 @@ describe('a deploy that adds a share to a running service', () => {
   )
   const fail = () => Promise.reject(new AppError('volume.mountFailed', 'nas:/data cannot be mounted.'))
   const pass = async () => ({ noCopy: false, warnings: [] })
+  const untested = async () => ({ noCopy: false, warnings: ['files could not be tested on node1.'] })
+  const unusable = async () => ({ noCopy: false, warnings: ['files does not work.'], unusableOn: [node.id] })
 
   it.each([
     ['is refused if the mount fails', specOf(), withShare, { checkNewMount: fail }, ['outage']],
     ['passes if the mount works', specOf(), withShare, { checkNewMount: pass }, []],
+    ['only warns about an unreachable node', specOf(), withShare, { checkNewMount: untested }, [undefined]],
+    ['tests a node that the service gains', elsewhere, withShare, { checkNewMount: untested }, [undefined]],
+    [
+      'is refused if no allowed node can mount it',
+      elsewhere,
+      withShare,
+      { checkNewMount: unusable },
+      ['outage'],
+    ],
     ['tests nothing in a preview', specOf(), withShare, { checkNewMount: fail, isPreview: true }, []],
     ['does not test a share twice', withShare, { ...withShare }, { checkNewMount: fail }, []],
     ['does not test a node that the service leaves', specOf(), elsewhere, { checkNewMount: fail }, []],

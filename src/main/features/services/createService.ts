@@ -334,7 +334,11 @@ export const create = defineAction<'service.create'>({
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const { mounts, warnings } = await checkNewMounts(action.draft.mounts, { mounts: [] }, context)
+    const { mounts, warnings } = await checkNewMounts(
+      action.draft.mounts,
+      { mounts: [], constraints: action.draft.constraints },
+      context,
+    )
     warnings.push(...(await prepareHostFolders(await propose(action.draft, context), context)))
     const accepted = await createService(
       engine,

@@ -219,8 +219,11 @@ export const edit = defineAction<'service.edit'>({
     // Fail early if the service does not exist, before contacting a registry.
     const raw = await readService(engine, action.service, signal)
     const { ID, Spec } = raw
-    const mayMove = action.changes.some(({ field }) => field === 'constraints')
-    const current = { mounts: readMounts(Spec), service: mayMove ? undefined : ID }
+    const moves = action.changes.flatMap((each) => (each.field === 'constraints' ? [each.to ?? []] : []))
+    const current = {
+      mounts: readMounts(Spec),
+      ...(moves.length > 0 ? { constraints: moves.at(-1) } : { service: ID }),
+    }
     const warnings: string[] = []
     const changes = await Promise.all(
       action.changes.map(async (change) => {

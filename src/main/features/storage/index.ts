@@ -93,6 +93,7 @@ export {
   notWritableError,
   ROOT_USER,
   uidOf,
+  type OwnedFile,
   type RunInFolder,
   type Squash,
 } from './replaceData/squashedShare.ts'

@@ -48,6 +48,7 @@ export interface BackupContext {
    * every container that may currently be paused.
    */
   readonly onPaused: (volume: string, on: NodeVolume, containers: ContainerPause['containers']) => void
+  readonly onWarning: (warning: string) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
 

@@ -61,6 +61,7 @@ export async function createBackups(
   // Shares come last, so that local data never waits for a file server.
   const items = plan.items.toSorted((a, b) => Number(isOnShare(a)) - Number(isOnShare(b)))
   let bytes = 0
+  const warnings = new Set<string>()
   const unpauseCommands = new Map<string, string>()
   const compressors = new Map<string, NodeCompressor | null>()
   const shared: Omit<BackupContext, 'steps'> = {
@@ -72,6 +73,7 @@ export async function createBackups(
       if (containers.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
       else unpauseCommands.set(`${nodeId} ${volume}`, text)
     },
+    onWarning: (warning) => void warnings.add(warning.replace(/\.$/, '')),
     compressorOf: async (host, signal) => {
       if (!compressors.has(host.address)) compressors.set(host.address, await findCompressor(host, signal))
       const compressor = compressors.get(host.address)
@@ -131,6 +133,7 @@ export async function createBackups(
       describeWritten(),
       ...(definition === null ? [] : [definition.describe()]),
       ...omissions.map(({ summary }) => summary),
+      ...warnings,
     ].join('; ')
   return {
     target: { kind: 'volume', id: null, name },

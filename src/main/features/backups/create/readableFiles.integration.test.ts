@@ -31,7 +31,8 @@ function createShare(setup: string) {
     )
     return volume.sh('tar -tf tar').trim().split('\n').sort()
   }
-  return { ...volume, list, findUser: () => findReadingUser(shell, signal) }
+  const scan = () => findReadingUser(shell, signal)
+  return { ...volume, list, scan, findUser: async () => (await scan()).user }
 }
 
 for (const [tools, link, options] of [
@@ -53,6 +54,14 @@ for (const [tools, link, options] of [
       ['the file system’s own folder', 'mkdir -m 700 volume/lost+found', undefined],
     ])('finds the user who can read %s', async (_, setup, user) => {
       expect(await createShare(link + setup).findUser()).toBe(user)
+    })
+
+    test.each([
+      ['touch volume/a; chown 33:33 volume/a', ['33:33']],
+      ['mkdir -m 755 volume/b; touch volume/a; chown 33:33 volume/a', ['0:0', '33:33']],
+    ])('lists the owners below the top folder after %s', async (setup, owners) => {
+      const { entries } = await createShare(`${link} chmod 755 volume; ${setup}`).scan()
+      expect(entries.map(({ owner }) => owner).sort()).toEqual(owners)
     })
 
     test('names the files that no single user can read, but not in the message', async () => {

@@ -29,9 +29,10 @@ const KEEP_ERRORS = `awk '/volume|^(find|stat|tar|awk): |Killed/ && !/(${HARMLES
  */
 const SCAN_SCRIPT = `set +e; exec 3>&1
 { find volume '(' ${RESERVED_PATHS.map((path) => `-path ${shellQuote(path)}`).join(' -o ')} ')' -prune -o -exec stat -c '%u:%g %f %n//' {} + |
-  awk 'NR % 10000 == 0 { print ""; fflush() } /^[0-9:]+ [48]... volume.*\\/\\/$/ && !seen[$1 " " $2]++' |
+  awk 'NR % 10000 == 0 { print ""; fflush() } /^[0-9:]+ [48]... volume.*\\/\\/$/ && !seen[$1 " " $2 " " (NR == 1)]++' |
   while read -r owner mode path; do
     case $mode in '') echo; continue ;; 4*) path=\${path%/}. ;; *) path=\${path%//} ;; esac
+    [ "\${path%/.}" = volume ] || echo "entry $owner $mode"
     case $({ true <"$path"; } 2>&1) in
       *denied|*permitted) echo "owner $owner"; printf 'open %s: Permission denied\\n' "$path" >&2 ;;
     esac
@@ -50,21 +51,26 @@ export async function scanFiles(shell: VolumeShell, signal: AbortSignal) {
   const output = await runScript(shell, { name: 'scan', text: SCAN_SCRIPT }, signal)
   return {
     errors: listErrors(Buffer.from(output, 'latin1').toString()),
+    entries: [...output.matchAll(/^entry (\d+:\d+) (\w+)$/gm)].map(([, owner = '', mode = '']) => ({
+      owner,
+      mode: Number.parseInt(mode, 16),
+      isPostgres: false,
+    })),
     // Skip user and group IDs of more than seven digits, which BusyBox tar may truncate in the archive.
     deniedOwners: output.match(/(?<=^owner )\d{1,7}:\d{1,7}$/gm) ?? [],
   }
 }
 
 /**
- * Returns the `UID:GID` that can read all files, or undefined if root can.
+ * Returns the `UID:GID` that can read all files, or undefined if root can, and each combination of owner and mode.
  * @throws AppError `engine.conflict` if there is no such user
  */
-export async function findReadingUser(shell: VolumeShell, signal: AbortSignal): Promise<string | undefined> {
+export async function findReadingUser(shell: VolumeShell, signal: AbortSignal) {
   const users = new Set<string | undefined>([undefined])
   let lastErrors: string[] = []
   for (const user of users) {
-    const { errors, deniedOwners } = await scanFiles(asUser(shell, user), signal)
-    if (errors.length === 0) return user
+    const { errors, entries, deniedOwners } = await scanFiles(asUser(shell, user), signal)
+    if (errors.length === 0) return { user, entries }
     // The first owner's errors name the files that differ from the rest.
     if ([...users].indexOf(user) <= 1) lastErrors = errors
     for (const owner of deniedOwners) if (owner !== '0:0' && users.size < MAX_USERS) users.add(owner)

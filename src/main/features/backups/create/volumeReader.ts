@@ -39,6 +39,7 @@ import {
   SHARE_TIMEOUT_MS,
   whileSharesRespond,
 } from './deadShares.ts'
+import { checkRestorable } from './checkRestorable.ts'
 import { describeHostPath } from './describeHostPath.ts'
 import { asUser, checkTarOutput, findReadingUser, scanFiles, TAR_COMMAND } from './readableFiles.ts'
 
@@ -138,7 +139,8 @@ async function checkFiles(reader: VolumeReader, signal: AbortSignal): Promise<Vo
     if (errors.length > 0) throw unreadableError(`in ${root.label}`, errors)
   }
   progress.setStatus(`Checking the files of ${item.volume.name}`)
-  const user = await (isOnDockerDisk ? check() : findReadingUser(root, signal))
+  const { user, entries = [] } = (await (isOnDockerDisk ? check() : findReadingUser(root, signal))) ?? {}
+  if (isShared) await checkRestorable(reader, root, entries, signal)
   progress.setStatus(null)
   if (user === undefined) return isShared ? { ...reader, checkAgain: check } : reader
   await runScript(root, { name: 'chown', text: `chown ${user} ${COPIES_FOLDER}` }, signal)

@@ -34,6 +34,7 @@ import {
   removeVolume,
   type VolumeContainer,
 } from '../volumes/volumeApi.ts'
+import { listCurrentNodes, testOtherNodesSteps } from './testOtherNodes.ts'
 import { withWayBack } from './failedSwitch.ts'
 import { describeKeptPin, unpinnedSpec, unpinStep } from './unpinMigrated.ts'
 
@@ -59,6 +60,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const unpinned: string[] = []
   const unsaved = new Set<string>()
   const warnings = new Set<string>()
+  const keptPins = new Set<string>()
   const constrainedServices = [...plan.stops, ...plan.servicesToConstrain]
   // An NFS export squashes root unless the test shows otherwise.
   const services = plan.services.map((each) => ({
@@ -71,6 +73,10 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const needsTest = getVolumeLocation(plan.newVolume) !== null || plan.copies.some(maySquash)
   const steps: Step[] = [
     ...(needsTest ? [testTargetStep(plan, action, tools, onRootAccess)] : []),
+    ...testOtherNodesSteps(plan, action, state, tools, (warning, blocked) => {
+      warnings.add(warning)
+      for (const id of blocked) keptPins.add(id)
+    }),
     ...plan.stops.map((service) => stopServiceStep(service, tools.replicaJournal)),
     ...plan.servicesToConstrain.map((service) => pinServiceStep(service, tools.replicaJournal)),
     ...copySteps(plan, action, tools, (warning) => warnings.add(warning)),
@@ -116,6 +122,7 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
               `The next deploy would pin ${service.name} again: ${lowerFirst(warning).replace(/\.$/, '')}`,
             )
         },
+        () => keptPins.has(service.id),
       ),
     ),
   ]
@@ -184,19 +191,15 @@ const MAX_PARALLEL_TESTS = 8
 
 /** Runs before any service is stopped, to catch a wrong path, bad credentials, and unreadable or conflicting files. */
 function testTargetStep(
-  { newVolume: request, usage: context, copies, services, rootDatabase }: MigrationPlan,
+  plan: MigrationPlan,
   { volume, image: requestedImage = '', createFolder = false }: MigrateAction,
   tools: ActionTools,
   onRootAccess: () => void,
 ): Step {
+  const { newVolume: request, copies, services, rootDatabase } = plan
   const { logins } = tools
   const image = requestedImage === '' ? (services[0]?.image ?? '') : requestedImage
-  const inUse = context.instances.filter(
-    (each) => copies.includes(each) || each.holders.some(({ running }) => running),
-  )
-  const [first, ...others] = (inUse.length > 0 ? inUse : context.instances.slice(0, 1)).map(
-    ({ node }) => node,
-  )
+  const [first, ...others] = listCurrentNodes(plan)
   return {
     title: `Test ${request.name}`,
     async *run(_: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {

@@ -44,6 +44,20 @@ it('keeps the pin in a file that still has the old volume', async () => {
   expect(result).toContain('remove the pin of wiki from its stack file')
 })
 
+it.each([
+  [true, [PIN], 'Kept the pin of wiki. new has a problem on node2'],
+  [false, [], 'Unpinned wiki. new has a problem on node2'],
+])('keeps the pin only if another node is known to fail (%s)', async (isKnown, constraints, text) => {
+  const context = swarm.context()
+  vi.spyOn(context.tools, 'checkNewMount').mockImplementation(async ({ nodeIds = [] }) => ({
+    noCopy: false,
+    warnings: ['new has a problem on node2.'],
+    unusableOn: isKnown ? nodeIds : [],
+  }))
+  expect(JSON.stringify(await swarm.run(migrateVolume(action, context)))).toContain(text)
+  expect(constraintsOf(swarm.spec('wiki'))).toEqual(constraints)
+})
+
 it('fails if the service does not run after the unpinning', async () => {
   const { result } = await migrate([], () => {
     swarm.canStart = () => false

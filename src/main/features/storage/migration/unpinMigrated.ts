@@ -28,9 +28,11 @@ export const unpinStep = (
   oldVolume: string,
   prepareSave: PrepareFileSave,
   onDone: (fileWarnings: readonly string[]) => void,
+  mustStay: () => boolean,
 ): Step => ({
   title: `Unpin ${name}`,
   async *run(tools, signal) {
+    if (mustStay()) return { state: 'skipped', detail: 'The share does not work on every node' }
     const prepared = yield* retryRequest(tools, signal, async (engine, each) => ({
       before: (await readService(engine, id, each)).Spec,
       saveFile: await prepareSave(engine, each),

@@ -22,7 +22,7 @@ const { signal } = new AbortController()
 const options = { type: 'nfs', device: ':/data', o: 'addr=127.0.0.1' }
 const service = sampleService({ name: 'web' })
 const state = sampleState({
-  nodes: [sampleManager('manager', true, true), sampleNode({ id: 'worker' })],
+  nodes: [sampleManager('manager', true, true), sampleNode({ id: 'worker', hostname: 'worker' })],
   services: [service],
   tasks: [sampleTask({ serviceId: service.id, nodeId: 'worker' })],
 })
@@ -52,20 +52,68 @@ test('only a squashed NFS share needs nocopy', async () => {
 })
 
 test('refuses an unusable share only if it would replace running tasks', async () => {
-  await expect(check({ service: 'web' }, mountFailed, 'root')).rejects.toBe(mountFailed)
+  await expect(check({ service: 'web' }, mountFailed, 'root')).rejects.toThrow(mountFailed.message)
   await expect(check({ service: 'web' }, 'denied')).rejects.toMatchObject({
     hint: expect.stringContaining('no_root_squash'),
   })
   expect(await check({ service: 'web', readOnly: true }, 'denied')).toMatchObject({ noCopy: true })
-  expect((await check({}, 'denied')).warnings).toEqual([expect.stringContaining('no_root_squash')])
+  expect((await check({}, 'denied')).warnings[0]).toContain('no_root_squash')
 })
 
 test('tries another node, and assumes root_squash if no node can run the test', async () => {
-  expect(await check({ service: 'web' }, unreachable, 'root')).toEqual({ noCopy: false, warnings: [] })
+  expect(await check({ service: 'web' }, unreachable, 'root')).toEqual({
+    noCopy: false,
+    warnings: [expect.stringContaining('could not be tested on worker')],
+  })
   expect(await check({ service: 'web' }, unreachable)).toEqual({
     noCopy: true,
-    warnings: [expect.stringContaining('unreachable')],
+    warnings: [expect.stringContaining('unreachable'), expect.stringContaining('nocopy')],
   })
+})
+
+describe('a share that only some nodes can mount', () => {
+  const names = ['a', 'b', 'c', 'd', 'e']
+
+  /** The service runs on every node but `e`. */
+  async function checkAll(mount: Partial<NewMount>, results: Record<string, Result>) {
+    const tested: string[] = []
+    const tools = toolsWith({
+      clusterState: async () =>
+        sampleState({
+          nodes: names.map((id) => sampleNode({ id, hostname: id })),
+          services: [service],
+          tasks: names.slice(0, -1).map((id) => sampleTask({ id, serviceId: service.id, nodeId: id })),
+        }),
+      nodeHost: async (address) => fakeHost({ address }),
+    })
+    const request = { name: 'data', options, service: 'web', ...mount }
+    const checked = await checkNewMount(request, tools, signal, async ({ address }) => {
+      tested.push(address)
+      const result = results[address] ?? 'root'
+      if (result instanceof AppError) throw result
+      return result
+    })
+    return { ...checked, tested }
+  }
+
+  test('is refused if any node with a task cannot', () =>
+    expect(checkAll({}, { d: mountFailed })).rejects.toThrow('On d: The share cannot be mounted.'))
+
+  test('causes a warning for a node without a task', async () =>
+    expect(await checkAll({}, { e: mountFailed })).toMatchObject({
+      warnings: [expect.stringContaining('data does not work on e.')],
+      unusableOn: ['e'],
+      tested: names,
+    }))
+
+  test('needs nocopy if any node is squashed', async () =>
+    expect(await checkAll({}, { d: 'squashed' })).toMatchObject({ noCopy: true, warnings: [] }))
+
+  test.each([{ nodeIds: ['b'] }, { service: undefined, constraints: ['node.hostname==b'] }])(
+    'is not tested where the service will not run: %j',
+    async (mount) =>
+      expect(await checkAll(mount, { a: mountFailed })).toMatchObject({ warnings: [], tested: ['b'] }),
+  )
 })
 
 test('fails instead of warning if the folder could not be created', async () => {
@@ -130,6 +178,7 @@ describe('a CIFS share', () => {
     expect(await checkCifs({ options: withPassword('wrong'), service: undefined })).toEqual({
       noCopy: false,
       warnings: [expect.stringContaining('cannot be mounted')],
+      unusableOn: expect.any(Array),
     }))
 })
 

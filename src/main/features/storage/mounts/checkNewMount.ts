@@ -1,9 +1,13 @@
 // Tests a share before a service mounts it, and decides whether an NFS mount needs `nocopy`.
 import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { ActionTools, MountCheck, NewMount } from '../../../core/actions/actionTools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { findOfficialHelperImage } from '../../../core/images/helperImage.ts'
+import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { checkShareAccess, checkShareMount, containerRunner } from './checkShareMount.ts'
 import { inspectVolume } from '../volumes/volumeApi.ts'
 import { ACCESS_REMEDY } from '../shareTest/testScript.ts'
@@ -12,10 +16,12 @@ type Tools = Pick<ActionTools, 'clusterState' | 'findVolumes' | 'nodeHost' | 'lo
 type Options = Readonly<Record<string, string>>
 
 const MAX_NODES = 3
+const MAX_PARALLEL_TESTS = 8
 
 /**
- * Throws AppError `volume.mountFailed` if the share is unusable on a node that runs the service, because
- * the mount would replace working tasks. If the share cannot be tested, assumes the Linux default, root_squash.
+ * Tests the share on every node that may run the service. Throws AppError `volume.mountFailed` if it is unusable on a
+ * node that runs the service now, because the mount would replace working tasks. Other failures are warnings. If the
+ * share cannot be tested, assumes the Linux default, root_squash.
  */
 export async function checkNewMount(
   mount: NewMount,
@@ -29,47 +35,81 @@ export async function checkNewMount(
   const service = [...state.services.values()].find(
     ({ id, name }) => id === mount.service || name === mount.service,
   )
-  const taskNodes = new Set(
-    [...state.tasks.values()].flatMap(({ serviceId, phase, nodeId }) =>
-      serviceId === service?.id && phase === 'running' ? (nodeId ?? []) : [],
-    ),
-  )
   const ready = [...state.nodes.values()].filter((node) => node.state === 'ready')
-  // Managers follow the service's nodes, because Swarmdeck may have no connection to the workers.
-  const candidates = new Set(
-    [
-      ready.filter(({ id }) => taskNodes.has(id)),
-      ready.filter(({ role }) => role === 'manager'),
-      ready,
-    ].flatMap((nodes) => nodes.slice(0, MAX_NODES)),
+  const constraints = mount.constraints ?? service?.constraints
+  const allowed = constraints === undefined ? [] : eligibleNodes(ready, constraints)
+  const taskNodes = ready.filter(
+    ({ id }) =>
+      (mount.nodeIds?.includes(id) ?? true) &&
+      [...state.tasks.values()].some(
+        ({ serviceId, phase, nodeId }) => serviceId === service?.id && phase === 'running' && nodeId === id,
+      ),
   )
-  let failure: AppError | undefined
+  const chosen = mount.nodeIds ? ready.filter(({ id }) => mount.nodeIds?.includes(id)) : allowed
+  const nodes = [...new Set([...taskNodes, ...chosen])]
+  const passed = new Map<SwarmNode, Awaited<ReturnType<typeof test>>>()
+  const failed = new Map<SwarmNode, AppError>()
   let testCount = 0
-  for (const { id } of candidates) {
+  const testOn = async (node: SwarmNode): Promise<void> => {
     try {
-      const host = await tools.nodeHost(id, signal)
+      const host = await tools.nodeHost(node.id, signal)
       testCount += 1
       const access = await test(host, options, { ...mount, fallbackImage: service?.image }, tools, signal)
-      if (access !== 'denied' || mount.readOnly === true) return { noCopy: access !== 'root', warnings: [] }
+      if (access !== 'denied' || mount.readOnly === true) return void passed.set(node, access)
       throw new AppError('volume.mountFailed', `The NFS server denies writing to ${shareAddress(options)}.`, {
         hint: `${ACCESS_REMEDY}.`,
       })
     } catch (error) {
       signal.throwIfAborted()
       if (!(error instanceof AppError)) throw error
-      const isUnusable = error.code === 'volume.mountFailed'
-      if (isUnusable && taskNodes.has(id)) throw error
-      if (isUnusable || failure === undefined) failure = error
-      if (error.code === 'timeout' || testCount === MAX_NODES) break
+      failed.set(node, error)
     }
   }
-  if (mount.createFolder === true && failure !== undefined) throw failure
-  const noCopy = volumeKind('local', options) === 'nfs'
-  const warning = noCopy
-    ? `${mount.name} is mounted with nocopy, without the image’s files, because its test did not pass.`
-    : `The test of ${mount.name} did not pass.`
-  return { noCopy, warnings: [[warning, failure?.message, failure?.hint].filter(Boolean).join(' ')] }
+  const assertTasksCanMount = (): void => {
+    for (const [node, error] of failed)
+      if (isUnusable(error) && taskNodes.includes(node))
+        throw new AppError(error.code, `On ${node.hostname}: ${error.message}`, {
+          hint: error.hint,
+          details: error.details,
+        })
+  }
+  // One node goes first, because it may have to create the folder. Managers follow the service's nodes, because
+  // Swarmdeck may have no connection to the workers.
+  const fallbacks = mount.nodeIds ? [] : [ready.filter(({ role }) => role === 'manager'), ready]
+  for (const node of new Set([nodes, ...fallbacks].flatMap((each) => each.slice(0, MAX_NODES)))) {
+    await testOn(node)
+    assertTasksCanMount()
+    if (passed.size > 0 || failed.get(node)?.code === 'timeout' || testCount === MAX_NODES) break
+  }
+  const failure = [...failed.values()].findLast(isUnusable) ?? [...failed.values()][0]
+  if (mount.createFolder === true && passed.size === 0 && failure !== undefined) throw failure
+  const remaining = nodes.filter((node) => !passed.has(node) && !failed.has(node))
+  await forEachConcurrent(remaining, MAX_PARALLEL_TESTS, testOn)
+  assertTasksCanMount()
+  const failures = [...failed].filter(([node]) => nodes.includes(node) || passed.size === 0)
+  const isNfs = volumeKind('local', options) === 'nfs'
+  const assumesSquash = isNfs && passed.size === 0 && mount.nodeIds === undefined
+  const unusableOn = failures.flatMap(([{ id }, error]) => (isUnusable(error) ? id : []))
+  return {
+    noCopy: assumesSquash || [...passed.values()].some((access) => access !== 'root'),
+    warnings: [
+      ...describeFailures(mount.name, failures),
+      ...(assumesSquash
+        ? [`${mount.name} is mounted with nocopy, without the image’s files, because its test did not pass.`]
+        : []),
+    ],
+    ...(unusableOn.length > 0 && { unusableOn }),
+  }
 }
+
+const isUnusable = ({ code }: AppError): boolean => code === 'volume.mountFailed'
+
+const describeFailures = (name: string, failures: ReadonlyArray<readonly [SwarmNode, AppError]>): string[] =>
+  [...Map.groupBy(failures, ([, error]) => isUnusable(error))].map(([isCertain, group]) => {
+    const hostnames = formatList(group.map(([{ hostname }]) => hostname).sort())
+    const { message, hint } = group[0]?.[1] ?? {}
+    return `${name} ${isCertain ? 'does not work' : 'could not be tested'} on ${hostnames}. ${message} ${hint}`.trim()
+  })
 
 const isShare = (driver: string, options: Options): boolean =>
   ['nfs', 'cifs'].includes(volumeKind(driver, options))

@@ -6,7 +6,10 @@ import { constraintsOf } from '../temporaryConstraints.ts'
 import { isStranded, planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
 
 export const checkPins = (pins: readonly PlannedPin[], context: ActionContext) =>
-  context.tools.preflight({ services: pins.map(({ raw, specs }) => toSpecChange(raw, specs[1])) }, context)
+  context.tools.preflight(
+    { services: pins.map(({ raw, specs }) => toSpecChange(raw, specs[1])), hasUntestedShares: true },
+    context,
+  )
 
 /** Empty if the service needs no change. */
 export function toCommands({ name, raw, specs }: PlannedPin): string[] {

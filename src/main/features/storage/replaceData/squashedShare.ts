@@ -138,7 +138,7 @@ export function assertKeepsOwner(share: string, squash: Squash, user: string, fi
   if (uidOf(owner) !== uidOf(user) || (owner !== user && dependsOnGroup(file)))
     throw new AppError(
       'input.invalid',
-      `The files have several owners (${user === squash.anonymous ? 'root' : user} and ${file.owner}), which Swarmdeck cannot preserve because ${share} restricts root.`,
+      `The files have several owners (${user === squash.anonymous ? `the anonymous user ${user}` : user} and ${file.owner}), which Swarmdeck cannot preserve because ${share} restricts root.`,
       { hint: 'Export the share with no_root_squash, then try again. You can change it back afterward.' },
     )
 }
