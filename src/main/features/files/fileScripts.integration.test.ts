@@ -15,6 +15,7 @@ import * as containerExec from '../../core/docker/containerExec.ts'
 import { download } from './download.ts'
 import type { ScriptName } from './fileScripts.ts'
 import { listFolder } from './listFolder.ts'
+import { createFolder } from './newOwner.ts'
 import { runFileScript, type FileContainer } from './runFileScript.ts'
 import { readText, saveText } from './textFile.ts'
 import { Uploads } from './uploads.ts'
@@ -80,6 +81,7 @@ function createVolume(
     list: async (path: string) => (await listFolder(container, path, signal)).files,
     run: (script: ScriptName, path: string, ...args: string[]) =>
       runFileScript(container, { script, path, args }, signal),
+    createFolder: (path: string) => createFolder(container, path, signal),
     download: (path: string) => Readable.from(download(container, path, signal)).toArray(),
     edit: async (path: string, newText: string, meanwhile = ':') => {
       const content = await read(path)
@@ -117,11 +119,11 @@ for (const shell of ['dash', 'busybox sh'])
     })
 
     test('treats names as text', async () => {
-      const { root, run, edit, sh } = createVolume(shell, 'echo old >a')
+      const { root, run, createFolder, edit, sh } = createVolume(shell, 'echo old >a')
       const name = `-f * $(id) '"\\ü\n`
       await run('rename', '/a', name)
       await edit(`/${name}`, 'new')
-      await run('createFolder', '/*')
+      await createFolder('/*')
       await run('remove', '/*')
       expect(readFileSync(`${root}/${name}`, 'utf8')).toBe('new')
       await run('remove', `/${name}`)
@@ -148,13 +150,13 @@ for (const shell of ['dash', 'busybox sh'])
         () => volume.read('/sub/file'),
         () => volume.download('/out'),
         () => volume.run('save', '/sub/file'),
-        () => volume.run('createFolder', '/out/new'),
+        () => volume.createFolder('/out/new'),
         () => volume.run('rename', '/out/file', 'new'),
         () => volume.run('remove', '/out/file'),
         () => volume.upload('/', 'sub/out/file'),
+        () => volume.upload('/', 'sub/file'),
       ])
         await expect(call()).rejects.toThrow('leads out of data')
-      await volume.upload('/', 'sub/file')
       await volume.run('remove', '/sub')
       await volume.run('remove', '/out')
       expect(volume.sh('ls -A; cat ../data2/*')).toBe('private')
@@ -165,6 +167,34 @@ for (const shell of ['dash', 'busybox sh'])
       await edit('/link', 'new\n')
       expect(sh('cat a; stat -c %a a; readlink link; ls -A')).toBe('new\n2751\na\na\nlink')
     })
+
+    test('uploads through symbolic and hard links', async () => {
+      const setup =
+        'mkdir sub; echo older | tee real hard; chmod 640 real; ln -s real alias; ln hard sub/other'
+      const { upload, sh } = createVolume(shell, setup)
+      await upload('/', 'alias', 'sub/other')
+      expect(sh('cat real hard; echo; readlink alias; stat -c %a real; stat -c %h hard')).toBe(
+        'newnew\nreal\n640\n2',
+      )
+      expect(sh('find . -name ".swarmdeck*"; ls -A sub')).toBe('other')
+    })
+
+    test.for([
+      ['a squashed share', true, 'chown 65534:65534 .; chmod 777 .', '12:34'],
+      ['a folder that root opened to all', false, 'chmod 777 .', '12:34'],
+      ['a folder that only its owner can write to', false, 'chown 56:56 .', '56:56'],
+      ['a folder like /tmp', false, 'chmod 1777 .', '0:0'],
+    ] as const)(
+      'chooses the owner of new entries in %s',
+      { tags: 'root' },
+      async ([, squashesRoot, setup, owner]) => {
+        const others = 'touch a b c d; chown 12:34 b c; chown 78 a'
+        const { upload, createFolder, sh } = createVolume(shell, `${others}; ${setup}`, { squashesRoot })
+        await upload('/', 'new', 'folder/new')
+        await createFolder('/img')
+        expect(sh('stat -c %u:%g new folder folder/new img | uniq')).toBe(owner)
+      },
+    )
 
     test('keeps a hard link', async () => {
       const { edit, sh } = createVolume(shell, 'echo older >a; ln a b')
@@ -200,10 +230,10 @@ for (const shell of ['dash', 'busybox sh'])
     })
 
     test('refuses a name that is taken', async () => {
-      const { run } = createVolume(shell, 'touch a file; mkdir folder; ln -s gone link')
+      const { run, createFolder } = createVolume(shell, 'touch a file; mkdir folder; ln -s gone link')
       for (const name of ['file', 'folder', 'link'])
         await expect(run('rename', '/a', name)).rejects.toMatchObject({ code: 'object.name' })
-      await expect(run('createFolder', '/link')).rejects.toMatchObject({ code: 'object.name' })
+      await expect(createFolder('/link')).rejects.toMatchObject({ code: 'object.name' })
     })
 
     test('merges an upload into a folder, and keeps the mode of replaced files', async () => {
@@ -223,10 +253,10 @@ for (const shell of ['dash', 'busybox sh'])
 
     test.for([false, true])('keeps owners (root_squash: %s)', { tags: 'root' }, async (squashesRoot) => {
       const setup = 'mkdir -m 700 own; mkdir -m 777 all; touch own/a all/a; chown -R 12:34 own all'
-      const { edit, run, upload, sh } = createVolume(shell, setup, { squashesRoot })
+      const { edit, createFolder, upload, sh } = createVolume(shell, setup, { squashesRoot })
       await edit('/own/a', 'new')
       await edit('/all/a', 'new')
-      await run('createFolder', '/all/b')
+      await createFolder('/all/b')
       await upload('/own', 'c')
       expect(sh('stat -c %u:%g */* | uniq -c; cat own/*')).toBe('4 12:34\nnewnew')
     })

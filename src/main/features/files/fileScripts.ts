@@ -27,8 +27,9 @@ resolve() {
   real=$(readlink -f "$1" && echo x) || exit; real=\${real%??}; confine "$real"
 }
 regular() { [ -f "$1" ] || exit ${FILE_EXIT.notRegular}; }
-copy_owner() { owner=$(stat -c %u:%g "$1") && { [ "$(stat -c %u:%g "$2")" = "$owner" ] || chown -h "$owner" "$2"; }; }
-copy_access() { copy_owner "$1" "$2" && mode=$(stat -c %a "$1") && { [ "$(stat -c %a "$2")" = "$mode" ] || chmod "$mode" "$2"; }; }
+set_owner() { [ "$(stat -c %u:%g "$2")" = "$1" ] || chown -h "$1" "$2"; }
+copy_access() { owner=$(stat -c %u:%g "$1") && set_owner "$owner" "$2" && mode=$(stat -c %a "$1") && { [ "$(stat -c %a "$2")" = "$mode" ] || chmod "$mode" "$2"; }; }
+overwrite() { cat "$1" 1<>"$real" && dd if=/dev/null of="$real" bs=1 seek="$(stat -c %s "$1")" conv=fsync; }
 has_mount() {
   while read -r _ _ _ _ point _; do
     case $point in *\\\\*) need sed; point=$(printf %bx "$(printf %s "$point" | sed 's/\\\\/&0/g')"); point=\${point%x};; esac
@@ -79,7 +80,6 @@ need sha256sum mktemp dd; resolve "$path"; regular "$real"
 new= old=
 trap 'rm -f "$new" "$old"' EXIT; trap 'exit 1' HUP TERM PIPE
 expect() { sum=$(sha256sum <"$1") || exit; [ "\${sum%% *}" = "$2" ] || exit "$3"; }
-overwrite() { cat "$1" 1<>"$real" && dd if=/dev/null of="$real" bs=1 seek="$(stat -c %s "$1")" conv=fsync; }
 if has_mount "$real" || [ "$(stat -c %h "$real")" -gt 1 ]; then
   old=$(mktemp /dev/shm/.swarmdeck-XXXXXX) && new=$(mktemp /dev/shm/.swarmdeck-XXXXXX) && cat "$real" >"$old" || exit
 else new=$(mktemp "\${real%/*}/.swarmdeck-XXXXXX") || exit; fi
@@ -91,12 +91,11 @@ if [ -z "$old" ]; then mv -f "$new" "$real"; exit; fi
 trap '' HUP TERM PIPE
 overwrite "$new" || { overwrite "$old"; exit 1; }`,
 
-  // The folder gets its parent's owner, so that the service can write to it. If that fails even for the
-  // owner, the share maps all users to one. Takes an optional sibling, whose owner is used instead.
+  // Takes the folder's owner. If setting it fails even for that user, the share maps all users to one.
   createFolder: `
 enter_parent; ! exists "$name" || exit ${FILE_EXIT.exists}
-umask 022; mkdir "$name" || exit
-copy_owner "./$1" "$name" || [ "$RUN_AS" = "$owner" ] || { rmdir "$name"; echo "owner $owner" >&2; exit 1; }`,
+umask 022; mkdir "$name" || { echo "owner $1" >&2; exit 1; }
+set_owner "$1" "$name" || [ "$RUN_AS" = "$1" ] || { rmdir "$name"; echo "owner $1" >&2; exit 1; }`,
 
   // Some versions of `mv -n` report success if they skip the file.
   rename: `
@@ -113,16 +112,21 @@ rm -rf "$name"`,
   extract: `enter "$path"; umask 0; exec tar -xf - $1`,
 
   // Takes pairs of a temporary and a final name. Merges folders, and keeps the owner and mode of existing files.
+  // Writes through links. A hard-linked file is overwritten, and gets its old content back if that fails.
   place: `
 place() {
   if [ -d "$1" ] && exists "$2"; then
     (enter "$2") || exit
     for child in "$1"/* "$1"/.[!.]* "$1"/..?*; do [ ! -e "$child" ] || place "$child" "$2/\${child##*/}"; done
     rmdir "$1" || exit
+  elif ! exists "$2"; then mv -f "$1" "$2" || exit
   else
-    [ ! -e "$2" ] || regular "$2"
-    [ ! -e "$2" ] || [ -L "$2" ] || copy_access "$2" "$1" || exit
-    mv -f "$1" "$2" || exit
+    real=$2; [ ! -L "$2" ] || resolve "$2"; regular "$real"
+    if [ "$(stat -c %h "$real")" = 1 ]; then copy_access "$real" "$1" && mv -f "$1" "$real" || exit; return; fi
+    need mktemp dd; old=$(mktemp "$1.XXXXXX") && cat "$real" >"$old" || exit
+    trap '' HUP TERM PIPE
+    overwrite "$1" || { overwrite "$old"; exit 1; }
+    rm -f "$1" "$old"
   fi
 }
 enter "$path"

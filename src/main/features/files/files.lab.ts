@@ -91,6 +91,7 @@ describe.skipIf(!hasLab)('files without a task', () => {
       () => all.remove('/site'),
       () => all.remove('/relative/a'),
       () => all.edit('/file', 'new'),
+      () => all.upload('/', 'file', Buffer.from('new')),
       () => task.upload('/all', 'absolute/a', Buffer.from('new')),
     ])
       await expect(change()).rejects.toMatchObject({ code: 'access.denied' })

@@ -9,6 +9,7 @@ import type { FileChange } from './changeAccess.ts'
 import { findDatabaseWarning } from './databaseWarning.ts'
 import { download } from './download.ts'
 import type { FileLocations, LocationRef, OpenLocation } from './fileLocations.ts'
+import { createFolder } from './newOwner.ts'
 import { listFolder } from './listFolder.ts'
 import { noShellError, runFileScript, type FileContainer } from './runFileScript.ts'
 import { readText, saveText } from './textFile.ts'
@@ -113,7 +114,7 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
       ),
     createFolder: ({ folder, name, ...ref }, context) =>
       runAudited('createFolder', { ...ref, path: `${folder}/${name}` }, context, async (container, path) => {
-        await runFileScript(container, { script: 'createFolder', path }, context.signal)
+        await createFolder(container, path, context.signal)
       }),
     rename: (input, context) =>
       runAudited('renameFile', input, context, async (container, path) => {
@@ -144,7 +145,7 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
     },
     upload: async ({ folder, files, replace, ...ref }, context) => {
       const paths = files.map(({ name }) => cleanPath(`${folder}/${name}`))
-      const opened = await locations.open(ref, { paths }, context)
+      const opened = await locations.open(ref, { paths, followsLink: true }, context)
       const { container, release } = opened
       let endTransfer = (_error: AppError | null): void => {}
       const options = { folder: cleanPath(folder), files, replace }

@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { firstSegmentOf, MAX_TRANSFER_BYTES } from '../../../shared/model/containers/containerFile.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { listFolder } from './listFolder.ts'
+import { chooseOwner } from './newOwner.ts'
 import type { FileContainer } from './runFileScript.ts'
 import { UploadBuffer } from './uploadBuffer.ts'
 import { probeFolder, writeUpload, type NewFile } from './writeUpload.ts'
@@ -52,7 +53,8 @@ export class Uploads {
             : `Copy the files with this command on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
         },
       )
-    const { files: entries, self, hasShell, missing } = await listFolder(container, folder, signal)
+    const listing = await listFolder(container, folder, signal)
+    const { files: entries, hasShell, missing } = listing
     if (hasShell && missing !== null && !replace)
       throw new AppError('input.invalid', `${folder} has too many entries to check for existing files.`, {
         hint: 'Upload the files to another folder.',
@@ -68,6 +70,12 @@ export class Uploads {
         { hint: 'Rename the file or folder you are uploading, or choose another destination.' },
       )
     if (existing.length > 0 && !replace) return { id: null, existing: existing.map(({ name }) => name) }
+    const link = hasShell ? undefined : existing.find(({ kind }) => kind === 'link')
+    if (link !== undefined)
+      throw new AppError('engine.conflict', `${link.name} is a link, which the upload would replace.`, {
+        hint: 'Upload the file to the link’s target instead.',
+      })
+    const owner = await chooseOwner(container, listing, signal)
     const tempPrefix = hasShell ? `.swarmdeck-${randomBytes(6).toString('hex')}-` : null
     const writer =
       tempPrefix === null
@@ -75,13 +83,12 @@ export class Uploads {
         : await probeFolder(
             container,
             folder,
-            { name: `${tempPrefix}probe`, replaced: existing[0]?.name },
+            { name: `${tempPrefix}probe`, owner, replaced: existing[0] },
             signal,
           )
     const id = randomUUID()
     const buffer = new UploadBuffer()
     const stop = new AbortController()
-    const owner = self === null ? { uid: 0, gid: 0 } : { uid: self.uid, gid: self.gid }
     const done = writeUpload(
       { container, folder, files, known: existingFiles, owner, tempPrefix, buffer, ...writer },
       stop.signal,

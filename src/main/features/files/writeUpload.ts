@@ -10,6 +10,7 @@ import { createFileEntry, createTarStream, type TarEntry } from '../../core/dock
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { isDenied } from '../storage/index.ts'
 import type { ListedFile } from './listFolder.ts'
+import type { Owner } from './newOwner.ts'
 import { runFileScript, type FileContainer } from './runFileScript.ts'
 import type { UploadBuffer } from './uploadBuffer.ts'
 
@@ -32,7 +33,7 @@ interface WriteJob extends Writer {
   readonly folder: string
   readonly files: readonly NewFile[]
   readonly known: ReadonlyMap<string, ListedFile>
-  readonly owner: { readonly uid: number; readonly gid: number }
+  readonly owner: Owner
   /** If null, files are written directly under their final names. */
   readonly tempPrefix: string | null
   readonly buffer: UploadBuffer
@@ -126,14 +127,20 @@ async function putArchive(
 export async function probeFolder(
   container: FileContainer,
   folder: string,
-  { name, replaced }: { readonly name: string; readonly replaced: string | undefined },
+  {
+    name,
+    owner,
+    replaced,
+  }: { readonly name: string; readonly owner: Owner; readonly replaced: Owner | undefined },
   signal: AbortSignal,
 ): Promise<Writer> {
   const path = joinPath(folder, name)
   const probeWithShell = async (): Promise<Writer> => {
-    const create = (...args: string[]) =>
-      runFileScript(container, { script: 'createFolder', path, args }, signal)
-    const { user } = await (replaced === undefined ? create() : create(replaced).catch(() => create()))
+    const create = ({ uid, gid }: Owner) =>
+      runFileScript(container, { script: 'createFolder', path, args: [`${uid}:${gid}`] }, signal)
+    const { user } = await (replaced === undefined
+      ? create(owner)
+      : create(replaced).catch(() => create(owner)))
     await runFileScript(container, { script: 'remove', path, user }, signal)
     return { user, usesArchiveApi: false }
   }
