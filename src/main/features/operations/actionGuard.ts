@@ -33,7 +33,7 @@ interface ActionGuardDeps {
 }
 
 export interface ActionGuard {
-  preview(action: Action, context: ActionContext): Promise<ActionPreview>
+  preview(action: Action, context: ActionContext, isUndo?: boolean): Promise<ActionPreview>
   /** Throws if the action is certain to do harm that the user has not accepted. */
   run(action: Action, context: ActionContext): Promise<AcceptedAction>
 }
@@ -43,7 +43,7 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     createPreflightContext(context, (serviceId) => store.location(context.tools.connection.id, serviceId))
   const previewLookup = createPreviewLookup()
 
-  async function preview(action: Action, context: ActionContext): Promise<ActionPreview> {
+  async function preview(action: Action, context: ActionContext, isUndo = false): Promise<ActionPreview> {
     const results: PreflightResult[] = []
     const preflight = async (proposal: Proposal): Promise<PreflightPass> => {
       const lookUpImage = (image: string) => previewLookup.lookUp(image, context)
@@ -51,6 +51,7 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
         ...(await contextOf(context)),
         lookUpImage,
         isPreview: true,
+        isRevert: isUndo,
       })
       for (const { harm } of result.problems) if (harm?.kind === 'dataLoss' && harm.error) throw harm.error
       if (result.problems.some(({ harm }) => harm?.kind === 'outage' && harm.code === 'image.unresolved'))

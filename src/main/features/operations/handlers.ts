@@ -34,7 +34,7 @@ export function actionsHandlers({
       const engine = await actions.engineFor(action, () => clusters.engine(connectionId, signal))
       const { name } = clusters.connection(connectionId)
       const context = { engine, tools: tools({ id: connectionId, name }, caller), signal }
-      const preview = await guard.preview(action, context)
+      const preview = await guard.preview(action, context, undoes !== undefined)
       return { ...preview, consequences: [...preview.consequences, ...warnings] }
     },
     run: ({ connectionId, action, undoes }, { caller }) =>

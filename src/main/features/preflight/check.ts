@@ -37,6 +37,8 @@ export interface PreflightContext
   readonly isUnattended: boolean
   /** True if the user reads the warnings before the change. Otherwise, a mere warning needs no request to a node. */
   readonly isPreview?: boolean
+  /** True for an undo and a stack's rollback, from which the user expects the earlier data. */
+  readonly isRevert?: boolean
   /** A viewer may preview any change, but must not learn which other paths a node has. */
   readonly isViewer?: boolean
   /** Returns null if the registry must not be asked. */

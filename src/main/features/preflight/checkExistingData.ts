@@ -1,4 +1,5 @@
 // Checks that a service that gets a local volume can start on a node that already has the volume.
+import { listFolderVersions } from '../../../shared/compose/folderVolumes.ts'
 import { classifyMount, hostPathOf } from '../../../shared/storage/classifyMount.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -8,7 +9,7 @@ import { asDataLoss, warning, type Check, type PreflightProblem } from './check.
 
 export const checkExistingData: Check = async (
   services,
-  { nodes, state, removedIds, managesData, readVolumes },
+  { nodes, state, removedIds, managesData, readVolumes, isRevert },
 ) => {
   const added = (managesData ? [] : services).flatMap((service) => {
     const { before, after, replacedVolumes = [] } = service
@@ -24,7 +25,7 @@ export const checkExistingData: Check = async (
     added.map(({ mount }) => mount.source),
     undefined,
   )
-  return added.flatMap(({ name, after, mount, isWritten }): PreflightProblem | [] => {
+  return added.flatMap(({ name, after, mount, isWritten, isRollback }): PreflightProblem | [] => {
     const volume = mount.source
     const holders = [...nodes.values()].filter(({ id }) =>
       found
@@ -35,6 +36,19 @@ export const checkExistingData: Check = async (
             classifyMount({ ...mount, driver: options['driver'], options }, {}) === 'local',
         ),
     )
+    const isMissing = ![...found.values()].flat().some((each) => each.name === volume)
+    // A deploy fills the volume of a project's folder.
+    const isFilled = listFolderVersions(after).some((each) => each.volume === volume)
+    if ((isRevert || isRollback) && found.size > 0 && isMissing && !isFilled && replicaCount(after) !== 0) {
+      const isKnown = [...nodes.keys()].every((id) => found.has(id))
+      const message = `No ${isKnown ? '' : 'reachable '}node has the volume ${volume}, so ${name} ${isKnown ? 'will' : 'may'} start with an empty one.`
+      return warning(
+        'plan.volumeMissing',
+        name,
+        message,
+        'If you need its data, restore a backup of the volume.',
+      )
+    }
     const eligible = findEligibleNodes(name, after, [...nodes.values()])
     // Members of a cluster, such as MinIO's, each have their own volume of the same name.
     const users = [...state.services.values()].filter(

@@ -48,6 +48,7 @@ export async function checkChanges(
     // The deploy applies the stricter checks for rules.
     isUnattended: false,
     isPreview: options.isUnattended !== true,
+    isRevert: options.rollbackTarget !== undefined,
     portHolders: observed.inspection.holders,
     readVolumes: async () => observed.inspection.volumes,
     lookUpImage: async (image) =>
