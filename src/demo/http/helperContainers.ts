@@ -158,10 +158,11 @@ const sqlDump = (end: string, name: string): string =>
     '',
   ].join('\n')
 
-/** Simulates the output of the backup scripts in `databaseDumpScripts.ts`. Returns null for any other script. */
+/** Simulates the output of the database scripts of backups and restores. Returns null for any other script. */
 export function databaseOutput(script: string): Buffer | null {
   if (script.includes('exec pg_dumpall'))
     return Buffer.from(sqlDump('-- PostgreSQL database cluster dump complete', 'auth'))
+  if (script.includes('pg_file_settings')) return Buffer.from('{"folder":"/","files":null}')
   if (script.includes('--all-databases')) return Buffer.from(sqlDump('-- Dump completed', 'shop'))
   if (script.includes('exec mongodump')) return Buffer.alloc(40_000, 0xff)
   if (script.includes('redis-cli --rdb'))

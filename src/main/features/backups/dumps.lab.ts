@@ -199,14 +199,46 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     }
     await succeed(backUp())
     for (const name of names) sql(name, 'DELETE FROM items')
-    const preview = async () => JSON.stringify(await lab.preview(await restore()))
-    expect(await preview()).not.toContain('will lose')
-    sql('postgres', "ALTER SYSTEM SET work_mem = '8MB'")
-    inTask('sh', '-c', 'echo host replication standby all md5 >> /var/lib/postgresql/data/pg_hba.conf')
-    expect(await preview()).toContain('will lose its ALTER SYSTEM settings (work_mem) and its own rules')
     await succeed(await restore())
     await eventually(() => expect(names.map((name) => sql(name, 'TABLE items'))).toEqual(['7', '7']))
     expect(inTask('grep', '^local *all', '/var/lib/postgresql/data/pg_hba.conf')).toContain('scram-sha-256')
+  })
+
+  it('keeps PostgreSQL’s settings, except those that would stop the restored server', async () => {
+    const folder = '/var/lib/postgresql/data'
+    await create('settings', folder, '-e', 'POSTGRES_PASSWORD=secret', `${REGISTRY}/postgres:15`)
+    const sql = (query: string, ...flags: string[]): string =>
+      inTask('env', 'PGPASSWORD=secret', 'psql', '-Upostgres', ...flags, '-qAtc', query)
+    const inFolder = (script: string): string => inTask('sh', '-ec', `cd ${folder}; ${script}`)
+    await eventually(() => void sql('CREATE TABLE items AS SELECT 7 AS id', '-h127.0.0.1'))
+    await succeed(backUp())
+    const preview = async () => JSON.stringify(await lab.preview(await restore()))
+    expect(await preview()).not.toMatch(/will lose|cannot be read/)
+
+    const keys = onNode('openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout - 2>/dev/null')
+    inFolder(`umask 077; mkdir certs conf.d empty.d; echo '${keys}' >certs/db.pem
+echo "include_dir 'conf.d'" >>postgresql.conf; echo "include_dir 'empty.d'" >>postgresql.conf
+printf "ssl = on\\nssl_cert_file = 'certs/db.pem'\\nssl_key_file = 'certs/db.pem'\\n" >conf.d/ssl.conf
+printf 'local all all scram-sha-256\\nhostssl postgres all 127.0.0.1/32 scram-sha-256\\n' >pg_hba.conf
+chown -R postgres .`)
+    sql("ALTER SYSTEM SET work_mem = '8MB'")
+    sql('SELECT pg_reload_conf()')
+    await eventually(() => expect(sql('SHOW ssl')).toBe('on'))
+    sql("ALTER SYSTEM SET shared_preload_libraries = 'missing'")
+    sql("ALTER SYSTEM SET synchronous_standby_names = 'standby'")
+    inFolder('echo invalid >>pg_hba.conf')
+    expect(await preview()).toContain(
+      'will lose these settings: shared_preload_libraries, synchronous_standby_names and line 3 of pg_hba.conf.',
+    )
+
+    await succeed(await restore())
+    sql('INSERT INTO items VALUES (8)', '-h127.0.0.1')
+    expect(sql("SELECT sum(id), current_setting('work_mem') FROM items")).toBe('15|8MB')
+    expect(inFolder('psql -wh 127.0.0.1 -Upostgres template1 2>&1 || :')).toContain('no pg_hba.conf entry')
+    await succeed(backUp())
+
+    dockerOn(1, 'service', 'scale', `${service}=0`)
+    await eventually(async () => expect(await preview()).toContain('its current ones cannot be read'))
   })
 
   it('terminates a PostgreSQL dump that waits for a lock, on cancel and on timeout', async () => {

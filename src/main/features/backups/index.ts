@@ -119,5 +119,5 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     close: () => void Promise.all([realCatalog.close(), demo?.close()]),
   }
 }
-export { warnAboutLostSettings } from './databases/lostSettings.ts'
+export { describeLostSettings, readPostgresSettings } from './databases/postgresSettings.ts'
 export { readServerConfig } from './databases/readServerConfig.ts'

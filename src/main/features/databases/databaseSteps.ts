@@ -55,7 +55,9 @@ export const acceptWithSteps = (
     steps,
     closing,
     leftovers = () => [],
+    warnings = [],
   }: Pick<AcceptedAction, 'undo' | 'leftovers'> & {
+    warnings?: readonly string[]
     action: Action
     steps: readonly Step[]
     closing: StepsSummary
@@ -63,7 +65,7 @@ export const acceptWithSteps = (
 ): AcceptedAction => ({
   target: { kind: 'service', id, name },
   follow: { kind: 'steps', run: (tools, signal) => runSteps(steps, closing, tools, signal) },
-  warnings: [],
+  warnings,
   undo,
   action,
   leftovers,

@@ -199,8 +199,22 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       dockerOn(2, 'run', '--rm', ...chown)
       dockerOn(1, 'service', 'update', '--user', '1000:1000', '--replicas', '1', service)
       await waitFor(() => inTask(writer, 'true'))
+      // These rules also reject Swarmdeck's test login, which uses the database postgres.
+      const rules = '/var/lib/postgresql/data/pg_hba.conf'
+      inTask(
+        service,
+        'sh',
+        '-c',
+        `printf 'local all all scram-sha-256\\nhost app all all scram-sha-256\\n' >${rules}`,
+      )
+      sql("ALTER SYSTEM SET work_mem = '8MB'")
+      sql('SELECT pg_reload_conf()')
+      expect(JSON.stringify(await lab.preview(upgrade))).toContain('will lose these settings: work_mem.')
       const upgraded = await expectSuccess(upgrade)
       expect(upgraded.detail).toMatch(/PostgreSQL 17.*1 database.*2 tables/)
+      expect(inTask(service, 'sh', '-c', 'psql -wh 127.0.0.1 -U app postgres 2>&1 || :')).toContain(
+        'no pg_hba.conf entry',
+      )
       expect([major(), content()]).toEqual(['17', originalContent])
       expect(sql('SELECT count(*) FROM items', `postgresql://report:other@${service}/app`)).toBe('50000')
       const count = (): number => Number(sql('SELECT count(*) FROM writes'))

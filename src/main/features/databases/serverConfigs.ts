@@ -37,9 +37,10 @@ export const serverConfigs: Readonly<Record<DatabaseEngine, ServerConfig>> = {
         : { folder: '/var/lib/postgresql', env: { PGDATA: `/var/lib/postgresql/${major}/docker` } },
     check: () => `pg_isready -q -h 127.0.0.1 -U ${databaseUser}`,
     // Test the login, then rebuild the planner statistics. The test connects by hostname, because PostgreSQL
-    // skips the password check on 127.0.0.1.
+    // skips the password check on 127.0.0.1. If the user's access rules exclude that address, vacuumdb's login must do.
     afterLoad: (passwordPath) =>
-      `PGPASSWORD=$(cat ${passwordPath}) psql -h "$(hostname)" -U ${databaseUser} -d postgres -qc 'SELECT 1' && ` +
+      `export PGPASSWORD="$(cat ${passwordPath})"; error=$(psql -h "$(hostname)" -U ${databaseUser} -d postgres -qc 'SELECT 1' 2>&1) || ` +
+      'case $error in *pg_hba.conf*) ;; *) echo "$error" >&2; exit 1 ;; esac; ' +
       `vacuumdb -U ${databaseUser} --all --analyze-only --quiet`,
   },
   mariadb: {

@@ -58,8 +58,8 @@ beforeEach(() => {
     swarm.record(`load ${server.volume?.name}`)
     return '1 table'
   })
-  vi.spyOn(containerExec, 'execInContainer').mockImplementation(async () => {
-    swarm.record('log in')
+  vi.spyOn(containerExec, 'execInContainer').mockImplementation(async (_, __, command) => {
+    if (command.join().includes('vacuumdb')) swarm.record('log in')
     return { code: loginStatus, stdout: Buffer.from(''), stderr: '' }
   })
 })

@@ -11,7 +11,12 @@ import { withoutDigest } from '../../../shared/text/strings.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { getFreeDiskBytes, warnAboutLostSettings, type NewServer } from '../backups/index.ts'
+import {
+  describeLostSettings,
+  getFreeDiskBytes,
+  readPostgresSettings,
+  type NewServer,
+} from '../backups/index.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareImage, staleValueError } from '../services/index.ts'
@@ -75,6 +80,7 @@ async function planUpgrade(
   return {
     ...found,
     database,
+    settings: await readPostgresSettings(state.services.get(service.id), 'upgrade', context),
     oldData,
     node: findDataNode(oldData, state),
     volume,
@@ -97,7 +103,7 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
 export const upgrade = defineAction<'database.raise'>({
   propose: async () => ({ managesData: true }),
   preview: async (action, context) => {
-    const { name, database, state, record, oldData, node, servicesToStop, oldVersion, newVersion } =
+    const { name, settings, record, oldData, node, servicesToStop, oldVersion, newVersion } =
       await planUpgrade(action, context)
     const freeBytes = getFreeDiskBytes(context.tools).get(node.id)
     const clients = formatList(servicesToStop.map((each) => each.name))
@@ -106,18 +112,10 @@ export const upgrade = defineAction<'database.raise'>({
       intro: `The data will be copied to a new volume, and ${oldData.volume} will be kept.`,
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
-        ...(await warnAboutLostSettings(state.services.get(database.id), context)),
+        ...describeLostSettings(name, settings),
         servicesToStop.length === 0
           ? consequence('ok', 'Other services will keep running, because they cannot write to the database.')
           : consequence('bad', `${clients} will be stopped until the new version is running.`),
-        ...(record.engine === 'postgres'
-          ? [
-              consequence(
-                'idle',
-                'ALTER SYSTEM settings, postgresql.conf and pg_hba.conf will not be copied.',
-              ),
-            ]
-          : []),
         consequence(
           'idle',
           `The new volume needs about as much space as ${oldData.volume}.`,
@@ -186,6 +184,7 @@ export const upgrade = defineAction<'database.raise'>({
             image,
             volume: { name: volume, folder },
             ...settingsOf(toUpgradedSpec(spec)),
+            settings: plan.settings,
           }
           summary = yield* withClientsStopped(plan, stepTools, signal, (copySignal) =>
             copyDatabase({ ...running, name }, server, tools.logins, copySignal),
@@ -254,6 +253,7 @@ export const upgrade = defineAction<'database.raise'>({
     }
     return acceptWithSteps(database, {
       action: { ...action, service: name },
+      warnings: describeLostSettings(name, plan.settings).map(({ text }) => text),
       undo: { kind: 'database.switch', service: name, volume: oldData.volume },
       steps: [
         pullStep,

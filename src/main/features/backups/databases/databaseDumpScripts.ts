@@ -124,6 +124,12 @@ export const POSTGRES_LOAD_OPTIONS = [
   '--cron.database-name',
 ]
 
+/** Takes a query, and prints its result. */
+export const POSTGRES_QUERY_SCRIPT = buildScript(
+  ...postgresLogin,
+  'psql -U "$user" -d template1 -wqAtXc "$1"',
+)
+
 /** The scripts whose output `parseServerConfig` reads. The output may contain passwords. */
 export const CONFIG_SCRIPTS = {
   postgres: buildScript(

@@ -26,6 +26,7 @@ import { databaseTools } from './databaseDumpScripts.ts'
 import { setDataFolderOwner } from './dataFolderOwner.ts'
 import { readImageConfig } from './readImageConfig.ts'
 import { isKnownOption, optionName } from './readServerConfig.ts'
+import { writePostgresSettings, type PostgresSettings } from './postgresSettings.ts'
 import { prepareDump } from './prepareDump.ts'
 import { scratchLabels, createScratchName } from '../../storage/index.ts'
 import { putFiles } from '../writeFiles.ts'
@@ -46,6 +47,8 @@ export interface NewServer {
   readonly user: string | null
   /** The settings from the service's configuration files. See `ServerConfig`. */
   readonly configOptions?: readonly string[] | undefined
+  /** The settings from PostgreSQL's current data folder. Null if they cannot be read. */
+  readonly settings?: PostgresSettings | null | undefined
   /** Passwords that replace the ones in the dump. */
   readonly passwords?: readonly DatabaseCredentials[]
 }
@@ -184,6 +187,8 @@ export async function loadDatabase(
           })
     if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
     if (kind === 'mongodb') for (const login of passwords) await setMongoPassword(engine, id, login, signal)
+    if (volume !== null && server.settings)
+      await writePostgresSettings(engine, { container: id, folder }, server.settings, signal)
     if (volume !== null)
       await controlContainer(engine, id, 'stop', signal, { query: { t: STOP_TIMEOUT_SECONDS }, about })
     const summary = stdout.toString().trim().split('\n').at(-1) ?? ''

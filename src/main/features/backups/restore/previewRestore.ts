@@ -15,7 +15,7 @@ import {
   type RestorePlan,
   proposeRestore,
 } from './restorePlan.ts'
-import { warnAboutLostSettings } from '../databases/lostSettings.ts'
+import { describeLostSettings } from '../databases/postgresSettings.ts'
 import { checkDiskSpace } from '../diskSpace.ts'
 import type { BackupTools } from '../backupTools.ts'
 
@@ -57,7 +57,7 @@ export async function previewRestore(
         : `The backup will first be loaded into a hidden folder on ${share?.address ?? node.hostname}.`,
     server === null
       ? ''
-      : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup.${server.kind === 'postgres' ? ' ALTER SYSTEM settings, and edits to pg_hba.conf and postgresql.conf in the data folder, will not be restored.' : ''}${backup.onlyDatabase === undefined ? '' : ` The backup contains only the database ${backup.onlyDatabase}.`}`,
+      : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup.${server.kind === 'postgres' ? ` The database will have the ${server.settings ? 'current' : 'default'} settings and access rules.` : ''}${backup.onlyDatabase === undefined ? '' : ` The backup contains only the database ${backup.onlyDatabase}.`}`,
   )
   const moveConsequences = [
     users.length === 0
@@ -127,7 +127,6 @@ export async function previewRestore(
   const [code] = specs
     .flatMap(({ spec }) => listFolderVersions(spec))
     .filter((each) => each.volume === (from ?? volume))
-  const database = users.find(({ name }) => server !== null && name === backup.service)
   await tools.preflight(await proposeRestore(plan, context), context)
   const body: PreviewBody = {
     subject: backup.name,
@@ -142,7 +141,7 @@ export async function previewRestore(
         `Backup from ${backupTime} (${formatPreciseBytes(backup.bytes)}), made on ${backup.node}.`,
       ),
       loadConsequence,
-      ...(await warnAboutLostSettings(database, context)),
+      ...describeLostSettings(backup.name, server?.settings),
       ...(isInPlace ? replaceConsequences : moveConsequences),
       ...(code === undefined
         ? []

@@ -15,6 +15,7 @@ import {
 import { createLoginSteps } from './verifyLogins.ts'
 import { verifyServicesStep } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
+import { describeLostSettings } from '../databases/postgresSettings.ts'
 import { VolumeRestore } from './volumeRestore.ts'
 
 /**
@@ -59,7 +60,7 @@ export async function restoreBackup(
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
-    warnings: [],
+    warnings: describeLostSettings(plan.backup.name, plan.server?.settings).map(({ text }) => text),
     undo: null,
     action,
     verify: async (_, signal) => {

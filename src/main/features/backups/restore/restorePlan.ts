@@ -33,6 +33,7 @@ import {
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { NewServer } from '../databases/loadDatabase.ts'
+import { readPostgresSettings } from '../databases/postgresSettings.ts'
 import { readRunningDatabase, readServerConfig } from '../databases/readServerConfig.ts'
 import { assertOnlyRestore } from './concurrentRestores.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
@@ -424,7 +425,8 @@ export async function resolveServerConfig(
   const { Spec } = await readService(engine, service.id, signal)
   const running = await readRunningDatabase(service, { tools, signal }, readServerConfig)
   const configOptions = running?.options ?? backup.configOptions
-  return { ...serverFromSpec(kind, Spec), image: service.image, configOptions }
+  const settings = await readPostgresSettings(service, 'restore', { tools, signal })
+  return { ...serverFromSpec(kind, Spec), image: service.image, configOptions, settings }
 }
 
 export function serverFromSpec(kind: DatabaseKind, spec: RawSpec): Omit<NewServer, 'volume'> {

@@ -1,4 +1,7 @@
 // Uses real NFS exports that only some nodes may mount, or that squash root.
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { share } from '../../../../shared/model/data/networkShare.ts'
@@ -18,7 +21,9 @@ import {
   onNode,
   VM_TIMEOUT_MS,
   vmApp,
+  writeVmSshConfig,
 } from '../../../../testing/lab/vmLab.ts'
+import { createProjectFolder } from '../../../../testing/stacks/projectFolder.ts'
 import { filesAt } from '../../../../testing/storage/filesAt.ts'
 import { clientOf, runToSuccess, toSource } from '../../../../testing/storage/volumeMigrationFixture.ts'
 import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
@@ -104,6 +109,28 @@ volumes: { media: { driver_opts: ${JSON.stringify(options)} } }`
 
     inVm('exportfs', '-o', 'rw,no_subtree_check,no_root_squash,fsid=55', '*:/srv/extra/media')
     expect(JSON.stringify(await deploy('media:/media'))).not.toMatch(/does not work|could not be tested/)
+  })
+
+  it('is deployed by a pipeline that knows only the manager’s host key', async () => {
+    const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-home-'))
+    onTestFinished(() => rmSync(homeDir, { recursive: true, force: true }))
+    const ssh = join(homeDir, '.ssh')
+    mkdirSync(ssh)
+    writeVmSshConfig(ssh)
+    const knownHosts = readFileSync(join(ssh, 'known_hosts'), 'utf8').split('\n')
+    const isWorker = (line: string) => [2, 3].some((node) => line.startsWith(nodeAddress(node)))
+    writeFileSync(join(ssh, 'known_hosts'), knownHosts.filter((line) => !isWorker(line)).join('\n'))
+    const files = {
+      'stack.yml': `services:
+  web: { image: ${image}, stop_grace_period: 1s, volumes: ['files:/files'] }
+volumes: { files: { driver_opts: ${JSON.stringify(optionsOf(addExport('open', 'no_root_squash')))} } }`,
+    }
+    const env = { DOCKER_HOST: `ssh://root@${nodeAddress(1)}` }
+    const { code, out, err } = await createProjectFolder('ci', files, { homeDir, env }).run(
+      'deploy -c stack.yml ci',
+    )
+    expect(code, out + err).toBe(0)
+    expect(out + err).toContain('ci_files could not be tested on node2 and node3')
   })
 
   it('gives an upload an owner that the service and a restore can use', async () => {
