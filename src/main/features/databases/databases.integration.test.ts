@@ -120,6 +120,9 @@ test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to th
 })
 
 test('an automatic image update rule stays within the major version', () => {
-  const mariadb = { ...spec, Labels: databaseLabel({ ...record, engine: 'mariadb' }) }
+  const mariadb = {
+    ...withImage(spec, { image: 'mariadb:11.8', platforms: null, warning: null }),
+    Labels: databaseLabel({ ...record, engine: 'mariadb' }),
+  }
   expect([limitUpdateStep(spec, 'minor'), limitUpdateStep(mariadb, 'minor')]).toEqual(['minor', 'patch'])
 })
