@@ -1,6 +1,5 @@
 // Fakes the repositories, builds and websites of the demo's apps.
 import { createHash } from 'node:crypto'
-import { setTimeout as pause } from 'node:timers/promises'
 import type {
   App,
   AppBuild,
@@ -13,6 +12,7 @@ import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 import type { Service } from '../shared/model/swarm/service.ts'
 import { SIMULATED_BUILD } from '../shared/swarm/demoNode.ts'
+import { pause } from '../shared/util/pause.ts'
 import { DAY_MS } from '../shared/util/unitSizes.ts'
 
 /** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
@@ -87,7 +87,8 @@ async function* simulateBuild(
 ): AsyncGenerator<{ readonly detail: string; readonly log: string[] }, string> {
   for (const text of buildLines) {
     yield { detail: text, log: [text] }
-    await pause(600, undefined, { signal })
+    await pause(600, signal)
+    signal.throwIfAborted()
   }
   const digest = createHash('sha256').update(`${app} ${commit}`).digest('hex')
   return `registry.example.com/${app}:${commit}@sha256:${digest}`

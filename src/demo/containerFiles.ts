@@ -43,6 +43,8 @@ export function filesOfVolume(cluster: object, name: string, mountPath: string):
 }
 
 export class DemoFiles {
+  /** The paths that were written after the container's start. */
+  readonly written = new Set<string>()
   readonly #all = new Map<string, DemoFile>()
 
   constructor(task: Pick<DemoTask, 'id' | 'containerId' | 'createdMs' | 'addressTail'>, name: string) {
@@ -113,6 +115,7 @@ export class DemoFiles {
 
   put(path: string, file: DemoFile): void {
     this.#all.set(path, file)
+    this.written.add(path)
   }
 
   /** Moves a file or a folder with its contents. Deletes it if `to` is null. */

@@ -38,6 +38,7 @@ const fileFlags: readonly Flag[] = [
     help: 'stack file, or - for standard input; repeatable',
   },
   envFileFlag,
+  { name: 'no-pin', help: 'do not pin new services to the node with their data' },
   ...planFlags,
 ]
 const projectFlags: readonly Flag[] = [

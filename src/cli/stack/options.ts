@@ -219,6 +219,7 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     pull: resolveMode === 'always',
     timeoutMs,
     prune: isOn('prune'),
+    pinStorage: !isOn('no-pin'),
     withRegistryAuth: isOn('with-registry-auth'),
     /**
      * Always false for a plan alone. Docker never returns a service's registry credentials, so they cannot be

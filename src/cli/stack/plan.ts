@@ -30,6 +30,7 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
       email,
       fileChoices: options.fileChoices,
       prepareStorage: options.verb === 'up',
+      pinStorage: options.pinStorage,
       versionObjects: true,
       keepRotatedSecrets: true,
       unreviewed: !canConfirm(session),
@@ -38,12 +39,16 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
   )
 }
 
-export async function planRollback(session: Session, { id, stack }: StackRevision): Promise<StackPlan> {
+export async function planRollback(
+  session: Session,
+  { id, stack }: StackRevision,
+  isAutomatic = false,
+): Promise<StackPlan> {
   const { client, connectionId } = session
   const target = { connectionId, stack, revision: id }
   await assertRegistryCredentials(session, (await client.stacks.revision(target)).source)
   return client.stacks.planRevision(
-    { ...target, fileChoices: session.options.fileChoices, unreviewed: !canConfirm(session) },
+    { ...target, isAutomatic, fileChoices: session.options.fileChoices, unreviewed: !canConfirm(session) },
     { signal: session.startDeadline() },
   )
 }

@@ -34,7 +34,9 @@ export async function recover(failed: Session, report: Report, run: typeof deplo
     options: { ...options, yes: false, fileChoices: {} },
     terminal: { ...terminal, confirm: rollbackOnFailure ? null : terminal.confirm },
   }
-  const plan = isInterrupted ? undefined : await planRollback(session, target).catch(() => undefined)
+  const plan = isInterrupted
+    ? undefined
+    : await planRollback(session, target, rollbackOnFailure).catch(() => undefined)
   if (plan && !changesServices(plan))
     return rollbackOnFailure ? skip(`the services still run revision ${target.number}`) : undefined
   const rollback: Report['rollback'] = { revision: target, command: formatCommand(failed, target) }
@@ -45,7 +47,7 @@ export async function recover(failed: Session, report: Report, run: typeof deplo
     return terminal.err(...listMigrations(plan).map(({ message }) => `Note: ${message}`))
   const plans = [plan]
   const createPlan = async () => {
-    const next = plans.pop() ?? (await planRollback(session, target))
+    const next = plans.pop() ?? (await planRollback(session, target, rollbackOnFailure))
     if (rollbackOnFailure) await assertNoDatabaseDowngrade(session, next)
     return next
   }

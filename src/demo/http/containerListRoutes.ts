@@ -1,4 +1,5 @@
 // Lists, inspects and removes the containers on a demo node.
+import { hash } from 'node:crypto'
 import {
   NODE_ID_LABEL,
   SERVICE_ID_LABEL,
@@ -14,7 +15,7 @@ import { readFilters } from './filters.ts'
 import { isTrue } from './readRoutes.ts'
 import type { Route } from './router.ts'
 import { removeHelperContainer, inspectHelperContainer, listHelperContainers } from './helperContainers.ts'
-import { mountsOf, getRemovedContainerIds, listLocalTasks } from './volumeRoutes.ts'
+import { volumeMountsOf, getRemovedContainerIds, listLocalTasks } from './volumeRoutes.ts'
 
 export const hostRoutes: readonly Route[] = [
   {
@@ -64,7 +65,6 @@ export const hostRoutes: readonly Route[] = [
       }
     },
   },
-  { method: 'GET', path: '/containers/*/changes', handle: () => ({ json: [] }) },
   {
     method: 'DELETE',
     path: '/containers/*',
@@ -196,9 +196,9 @@ function listTaskContainers(
         isUnhealthy: task.err?.includes('unhealthy container') ?? false,
         HostConfig: { NetworkMode: 'default', Memory: memory },
         NetworkSettings: { Networks: {} },
-        Mounts: mountsOf(task).map(({ Source, Target }) => ({
+        Mounts: volumeMountsOf(task).map(({ Source, Target = '' }) => ({
           Type: 'volume',
-          Name: Source,
+          Name: Source || hash('sha256', `${task.id}${Target}`),
           Destination: Target ?? '',
           Driver: 'local',
           RW: true,

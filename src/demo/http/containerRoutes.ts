@@ -18,10 +18,11 @@ import {
   receiveHelperArchive,
   setHelperContainerState,
 } from './helperContainers.ts'
-import { listLocalTasks, createLabeledVolumes } from './volumeRoutes.ts'
+import { listLocalTasks, createLabeledVolumes, volumeMountsOf } from './volumeRoutes.ts'
 
 export const containerRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/top', handle: top },
+  { method: 'GET', path: '/containers/*/changes', handle: listChanges },
   { method: 'GET', path: '/containers/*/archive', handle: sendArchive },
   { method: 'PUT', path: '/containers/*/archive', handle: receiveArchive },
   {
@@ -73,6 +74,15 @@ const getContainerFiles = (call: RouteContext): DemoFiles => {
   const task = findLocalTask(call)
   const { cluster } = call.simulation
   return filesOf(task, cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId)
+}
+
+/** Like Docker, it omits the files in volumes. */
+function listChanges(call: RouteContext): RouteResponse {
+  const volumes = volumeMountsOf(findLocalTask(call))
+  const paths = [...getContainerFiles(call).written].filter(
+    (path) => !volumes.some(({ Target }) => path.startsWith(`${Target}/`)),
+  )
+  return { json: paths.map((Path) => ({ Path, Kind: 1 })) }
 }
 
 /** Go's `fs.ModeDir` bit. */

@@ -149,10 +149,12 @@ export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): De
 }
 
 /** The task's named volume mounts. */
-export const mountsOf = (task: DemoTask): Array<z.infer<typeof mount>> => {
-  const all = z.array(mount).safeParse(task.spec.ContainerSpec?.['Mounts']).data ?? []
-  return all.filter(({ Type, Source }) => Type === 'volume' && Source)
-}
+export const volumeMountsOf = (task: DemoTask): Array<z.infer<typeof mount>> =>
+  (z.array(mount).safeParse(task.spec.ContainerSpec?.['Mounts']).data ?? []).filter(
+    ({ Type }) => Type === 'volume',
+  )
+
+const mountsOf = (task: DemoTask) => volumeMountsOf(task).filter(({ Source }) => Source)
 
 /** The IDs of manually removed containers. */
 const removedContainerIds = new WeakMap<Cluster, Set<string>>()

@@ -128,6 +128,9 @@ export function describeAction<Schema extends AnyAction>(
  */
 export const acceptDataLoss = z.boolean().optional()
 
+/** Set to false to create a service without a constraint that keeps it on the node with its local data. */
+export const pinStorage = z.boolean().optional()
+
 /** Set to true to accept a change that takes a running service or site down, such as a missing image. */
 export const acceptOutage = z.boolean().optional()
 

@@ -9,7 +9,7 @@ import { getFieldLabel } from '../services/describeFields.ts'
 import { isSingleField, settings } from '../services/settings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor, acceptOutage, pinStorage } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 import { STACK_LABEL } from '../util/dockerLabels.ts'
 
@@ -279,7 +279,13 @@ export const removeService = describeAction(
 )
 
 export const createService = describeAction(
-  z.object({ kind: z.literal('service.create'), draft: serviceDraft, acceptDataLoss, acceptOutage }),
+  z.object({
+    kind: z.literal('service.create'),
+    draft: serviceDraft,
+    pinStorage,
+    acceptDataLoss,
+    acceptOutage,
+  }),
   {
     isRollout: true,
     checksSitesOf: ({ draft }) => draft.name,

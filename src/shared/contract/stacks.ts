@@ -2,6 +2,7 @@
 // com.docker.stack.namespace label.
 import { z } from 'zod'
 import { serviceEdit } from '../model/swarm/serviceEdit.ts'
+import { pinStorage } from '../actions/describeAction.ts'
 import { toSources } from '../access/access.ts'
 import { buildLine, repositoryCommit } from '../model/apps/app.ts'
 import { service, serviceHealth } from '../model/swarm/service.ts'
@@ -162,10 +163,11 @@ export const stacksContract = {
        */
       renewCredentials: z.boolean().optional(),
       /**
-       * Set by the window. The deploy then pins new services to a storage node and creates their missing host
-       * folders. Otherwise, it does only what the files say.
+       * Set by the window. The plan then lists a storage node for each service that needs one, and the deploy
+       * creates missing host folders.
        */
       prepareStorage: z.boolean().optional(),
+      pinStorage,
       storageNodes: storageChoices.optional(),
       fileChoices: fileChoices.optional(),
       ...domainOptions.shape,
@@ -214,6 +216,8 @@ export const stacksContract = {
       resolveImage: resolveImage.optional(),
       /** As in `plan`. */
       unreviewed: z.boolean().optional(),
+      /** Set for the automatic rollback of a failed deploy. The files of the failed tasks then do not prevent it. */
+      isAutomatic: z.boolean().optional(),
       fileChoices: fileChoices.optional(),
       ...domainOptions.shape,
     }),

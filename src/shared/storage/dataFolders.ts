@@ -10,3 +10,7 @@ export function findDataFolder(file: string): string | undefined {
   const index = folders.findIndex((name) => DATA_FOLDER.test(name))
   return index < 0 ? undefined : folders.slice(0, index + 1).join('/')
 }
+
+/** The choice that gives a path in a service's container a named volume. */
+export const keepFolderChoiceId = (service: string, path: string): string =>
+  `services.${service}.keep.${path}`

@@ -1,6 +1,8 @@
 import type { AppError } from '../../../shared/errors.ts'
 import type { Release } from '../../../shared/compose/builtImages.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
+import type { ServiceStorage } from '../../../shared/contract/stacks.ts'
+import type { ServiceDraft } from '../../../shared/services/serviceSpec.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { Advice } from '../../../shared/state/operation.ts'
 import type { ClusterState } from '../state/clusterState.ts'
@@ -83,6 +85,8 @@ export interface ActionTools {
     backupAt: string,
     signal: AbortSignal,
   ) => Promise<void>
+  /** Chooses the node for a service that a script creates. Null if the service needs none. */
+  readonly planStorage?: (draft: ServiceDraft, signal: AbortSignal) => Promise<ServiceStorage>
   /** By service name, the paths at which a deployed project has a writable mount, but its service has none. */
   readonly leftOutMounts?: (
     stack: string,

@@ -67,11 +67,13 @@ export interface SpecChange extends ProposedService {
   readonly before: ServiceSpec
 }
 
-/** A service of a Compose project that a deploy changes or removes. */
+/** A service that a stack's deploy changes, or that a project's deploy removes. */
 export interface ProjectService extends SpecChange {
   /** The paths at which the project's files have a mount, but `after` has none. `/` if they are unknown. */
   readonly leftOut: readonly string[]
   readonly leftOutBefore: readonly string[]
+  /** Outside a project, only databases and uploads count, and an unchecked node is only a warning. */
+  readonly isOutsideProject?: boolean
   /** True if the plan found files at risk, so that a second check that fails must not let the deploy pass. */
   readonly hadFilesAtRisk?: boolean
 }
@@ -99,6 +101,8 @@ export interface Proposal {
   readonly managesStack?: boolean
   /** True if the preflight must test shares on the nodes that are new to them. Service forms run that test themselves, to choose `nocopy`. */
   readonly hasUntestedShares?: boolean
+  /** True if the plan has just checked the tasks' files, or if an automatic rollback must not depend on them. */
+  readonly skipsFiles?: boolean
   /** True if the action creates missing host folders. */
   readonly mayCreateFolders?: boolean
 }

@@ -66,7 +66,11 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     const dataRisks = [...(body.dataRisks ?? []), ...(risks.dataRisks ?? [])]
     const warnings = problems.flatMap(({ harm, code, severity, message, hint }) =>
       harm === undefined
-        ? consequence(severity === 'error' || preventsStart({ code }) ? 'bad' : 'warn', message, hint)
+        ? consequence(
+            severity === 'error' || preventsStart({ code }) ? 'bad' : severity === 'note' ? 'ok' : 'warn',
+            message,
+            hint,
+          )
         : [],
     )
     const pinNotices = results.flatMap(({ assessments, nodes }) =>

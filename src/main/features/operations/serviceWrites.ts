@@ -1,7 +1,8 @@
 // Intercepts the requests with which one operation creates and updates services. It checks each write that
 // the action did not propose, keeps services on the nodes that have their data, chooses their registry
-// credentials, and records the requested specs.
+// credentials and RabbitMQ's host name, and records the requested specs.
 import { isDeepStrictEqual } from 'node:util'
+import { withBrokerHostname } from '../../../shared/databases/rabbitMq.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
@@ -47,6 +48,8 @@ export class ServiceWrites {
   readonly #check: (proposal: Proposal, context: Context) => Promise<PreflightResult>
   readonly #checked = new Set<string | null>()
   readonly #plannedPins = new Map<string, PlannedPin>()
+  /** By service name. */
+  readonly #hostnames = new Map<string | null, string>()
   readonly #credentials: UpdateCredentials
   #hasProposed = false
   #managesData = false
@@ -89,11 +92,20 @@ export class ServiceWrites {
       requestedSpecs: this.requestedSpecs,
       intercept: async (sent, signal) => {
         await this.#checkRestart(sent, { engine, signal })
-        const request = await this.#credentials.apply(await this.#intercept(sent, { engine, signal }), signal)
+        const checked = this.#addHostname(await this.#intercept(sent, { engine, signal }))
+        const request = await this.#credentials.apply(checked, signal)
         await this.#record(request, { engine, signal })
         return request
       },
     }
+  }
+
+  #addHostname(request: EngineRequest): EngineRequest {
+    const hostname =
+      findUpdatedService(request) && this.#hostnames.get(textOf(recordOf(request.body)['Name']))
+    return hostname
+      ? { ...request, body: withBrokerHostname(rawSpec.parse(request.body), hostname) }
+      : request
   }
 
   /** Checks the starts that the preflight misses: after this operation's own stop, or in an action that manages data. */
@@ -125,6 +137,7 @@ export class ServiceWrites {
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {
     const result = await this.#check(proposal, context)
     this.#credentials.recordLookups(result.services)
+    for (const { item, hostname } of result.problems) if (hostname) this.#hostnames.set(item, hostname)
     for (const { serviceId, nodes, runningTask } of result.problems.flatMap(({ pin }) => pin ?? []))
       this.#plannedPins.set(serviceId, { dataNodes: nodes, nodes: result.nodes, runningTask })
     for (const { change, location, needsPin } of result.assessments)

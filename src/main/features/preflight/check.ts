@@ -59,6 +59,7 @@ export interface Facts extends PreflightContext {
   readonly managesData: boolean
   readonly managesStack: boolean
   readonly mayCreateFolders: boolean
+  readonly skipsFiles?: boolean | undefined
   readonly removedIds: ReadonlySet<string>
   readonly projectServices: readonly ProjectService[]
   readonly assessments: readonly Assessment[]
@@ -93,6 +94,8 @@ export interface PreflightProblem extends PlanFinding {
   readonly harm?: Harm | undefined
   /** Set if the deploy must copy files from the service's containers. */
   readonly copy?: FileCopy
+  /** Set if the service's update must add this host name. */
+  readonly hostname?: string
   /** Set if a temporary placement constraint must keep the service on these nodes during its update. */
   readonly pin?: {
     readonly serviceId: string

@@ -1,26 +1,29 @@
-import { hasQueueVolume } from '../../../shared/databases/rabbitMq.ts'
+import { hasQueueVolume, hostnameOf, toDefaultHostname } from '../../../shared/databases/rabbitMq.ts'
 import { replicaCount } from '../services/index.ts'
 import { forEachService, warning } from './check.ts'
+import { stopsTasks } from './checkDatabases.ts'
 
 const FIXED_FOLDER_VARIABLE = /^RABBITMQ_(NODENAME=.*@|MNESIA_DIR=)./
-/** Docker's default host name is the start of the container's ID. */
-const SHORT_ID_LENGTH = 12
 
-/** This is only a warning, because the queues may be empty. */
-export const checkBrokerHostname = forEachService(async (service, { readRunningTasks }) => {
-  const { name, before, after, restarts } = service
-  if (before === null || !restarts || !hasQueueVolume(before) || !hasQueueVolume(after)) return null
-  if (replicaCount(before) !== 1 || replicaCount(after) !== 1) return null
-  const { Hostname, Env } = after.TaskTemplate?.ContainerSpec ?? {}
-  if (Env?.some((each) => FIXED_FOLDER_VARIABLE.test(each))) return null
-  const current =
-    before.TaskTemplate?.ContainerSpec?.Hostname ||
-    (await readRunningTasks(service))[0]?.containerId.slice(0, SHORT_ID_LENGTH)
-  if (!current || current === Hostname) return null
-  return warning(
-    'plan.queuesLost',
-    name,
-    `${name} will start without its queues and users, because RabbitMQ stores them under its host name, ${current}.`,
-    `To keep them, set the service’s hostname to "${current}".`,
-  )
+/** A change of the service keeps RabbitMQ's host name. Other losses are only warnings, because the queues may be empty. */
+export const checkBrokerHostname = forEachService(async (service, facts) => {
+  const { name, before, after, stopsFirst } = service
+  if (before === null || !hasQueueVolume(before) || !hasQueueVolume(after) || replicaCount(before) !== 1)
+    return null
+  if (after.TaskTemplate?.ContainerSpec?.Env?.some((each) => FIXED_FOLDER_VARIABLE.test(each))) return null
+  const [own, next] = [hostnameOf(before), hostnameOf(after)]
+  if (own !== undefined && own === next) return null
+  const [task] = await facts.readRunningTasks(service)
+  const current = own ?? (task && toDefaultHostname(task.containerId))
+  if (!current) return null
+  const stops = await stopsTasks(service, facts)
+  const isDirectStop = facts.nodes !== facts.state.nodes || (stopsFirst === true && !facts.managesData)
+  const cause = `because RabbitMQ stores them under its host name, ${current}.`
+  const hint = `Set “hostname: "${current}"” on the service.`
+  if (next === current || (next === undefined && (stops || own) && !isDirectStop)) {
+    const message = `${name} keeps the host name ${current}, under which RabbitMQ stores its queues and users.`
+    return { ...warning('plan.hostnameKept', name, message, hint), severity: 'note', hostname: current }
+  }
+  const message = `${name} will start without its queues and users${stops ? '' : ' after a crash'}, ${cause}`
+  return warning('plan.queuesLost', name, message, hint)
 })

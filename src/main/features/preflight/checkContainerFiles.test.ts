@@ -1,7 +1,8 @@
 import { posix } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { pack } from 'tar-stream'
-import { beforeAll, expect, it, onTestFinished } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { toPreviewMarkLabel } from '../../../shared/apps/appPreviews.ts'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
 import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
@@ -267,6 +268,63 @@ it.each<[string, Scenario]>([
   ['refuses', { ...getsVolume, delayMs: 90_000 }],
 ])('%s if it cannot check: %o', { timeout: 20_000 }, async (result, scenario) => {
   expect((await check([], scenario)).results).toEqual([`${result} plan.containerUnchecked`])
+})
+
+describe('outside a project', () => {
+  const appLabels = { 'swarmdeck.app': '{}' }
+  const toService = (Labels: object) => ({
+    isOutsideProject: true,
+    before: specOf([], { Labels }),
+    after: specOf([], { Labels }),
+  })
+  const app = toService(appLabels)
+  const plain = { isOutsideProject: true, ...getsVolume }
+  const toDatabase = (Mounts: object[]) => ({
+    ...specOf(),
+    TaskTemplate: { ContainerSpec: { Image: 'mongo:8.0', Mounts } },
+  })
+  const database = {
+    ...plain,
+    before: toDatabase([]),
+    after: toDatabase([{ ...volume, Target: '/data/db' }]),
+  }
+  const preview = toPreviewMarkLabel({ of: 'shop', branch: 'fix', pullRequest: null, isFork: false })
+
+  it.each<[string, string[], Scenario, string[]]>([
+    ['an app’s database', ['A /app/db.sqlite3'], app, ['refuses plan.containerFiles']],
+    ['an app’s upload', ['A /srv/uploads/a'], app, ['refuses plan.containerFiles']],
+    ['an app’s other files', ['A /app/state.json', 'A /app/storage/logs/a', 'A /tmp/a.db'], app, []],
+    ['a preview’s database', ['A /app/db.sqlite3'], toService({ ...appLabels, ...preview }), []],
+    ['an app on an unreachable node', [], { ...app, isUnreachable: true }, ['warns plan.containerUnchecked']],
+    ['another service’s database', ['A /app/db.sqlite3'], toService({}), []],
+    ['an upload below a new mount', ['A /app/media/a'], plain, ['refuses plan.containerFiles']],
+    ['a log below a new mount', ['A /app/media/a.log'], plain, []],
+    [
+      'a new mount on an unreachable node',
+      [],
+      { ...plain, isUnreachable: true },
+      ['warns plan.containerUnchecked'],
+    ],
+    [
+      'a database’s first mount on an unreachable node',
+      [],
+      { ...database, isUnreachable: true },
+      ['refuses plan.containerUnchecked'],
+    ],
+    [
+      'a new mount on an anonymous volume below another mount',
+      [],
+      {
+        ...plain,
+        anonymous: '/app/media',
+        before: specOf([{ ...volume, Source: 'app', Target: '/app' }]),
+        after: specOf([{ ...volume, Source: 'app', Target: '/app' }, volume]),
+      },
+      ['refuses plan.containerFiles'],
+    ],
+  ])('checks %s', async (_, files, scenario, results) => {
+    expect((await check(files, scenario)).results).toEqual(results)
+  })
 })
 
 it('waits for the changes of a large image', async () => {

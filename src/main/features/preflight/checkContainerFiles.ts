@@ -1,5 +1,8 @@
-// Protects the files that a project's task has written to its container, at a path where Compose mounts a folder.
+// Protects the files that a task has written to its container: anywhere in an app, at a path that gets a mount, and
+// where Compose mounts a folder.
 import { posix } from 'node:path'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { withoutLogSuffix } from '../../../shared/databases/databaseFiles.ts'
 import { listMarked } from '../../../shared/storage/classifyMount.ts'
 import { DATA_FOLDERS_CHOICE } from '../../../shared/storage/dataFolders.ts'
@@ -7,12 +10,12 @@ import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
-import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { isSpecChange, type ProjectService, type ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import {
   findEligibleNodes,
+  mountsOf,
   nodeNames,
   readServices,
   replicaCount,
@@ -27,6 +30,13 @@ import {
   type PlannedProjectService,
   type PreflightProblem,
 } from './check.ts'
+import {
+  adviseLabel,
+  adviseOnFiles,
+  CONTAINER_FILES_CODE,
+  hasDisposableFiles,
+  toServiceKey,
+} from './fileRisk.ts'
 import { findAnonymousData } from './findAnonymousData.ts'
 import {
   findWrittenFiles,
@@ -35,7 +45,6 @@ import {
   type WrittenFile,
 } from './findContainerFiles.ts'
 
-export const CONTAINER_FILES_CODE = 'plan.containerFiles'
 /** With the containerd store, Docker compares the whole image with the container. */
 const TIMEOUT_MS = 60_000
 /** Applies to the connection if an unreachable node is only a warning. */
@@ -43,13 +52,22 @@ const SHORT_TIMEOUT_MS = 5000
 
 type Context = Pick<
   Facts,
-  'engine' | 'state' | 'nodes' | 'signal' | 'nodeHost' | 'projectServices' | 'removedIds' | 'leftOutMounts'
+  | 'engine'
+  | 'state'
+  | 'nodes'
+  | 'signal'
+  | 'nodeHost'
+  | 'projectServices'
+  | 'removedIds'
+  | 'leftOutMounts'
+  | 'skipsFiles'
 >
 
 export async function checkContainerFiles(
   proposed: readonly ProposedService[],
   facts: Context,
 ): Promise<PreflightProblem[]> {
+  if (facts.skipsFiles) return []
   const services = [...facts.projectServices, ...(await findProjectServices(proposed, facts))]
   const results = await Promise.all(
     services.map(async (service) => {
@@ -91,7 +109,7 @@ const mayStopTasks = (service: ProposedService, facts: Context): boolean =>
     ({ serviceId, nodeId }) => serviceId === service.id && mustLeave(service, nodeId ?? '', facts),
   )
 
-/** Finds the services with left-out mounts that an action other than a deploy changes, removes or evicts. */
+/** Finds the services that an action other than a deploy changes, removes or evicts. */
 async function findProjectServices(
   proposed: readonly ProposedService[],
   facts: Context,
@@ -108,15 +126,23 @@ async function findProjectServices(
   const byStack = await Promise.all([...stacks].map((stack) => leftOutMounts(stack, signal)))
   const leftOut = new Map(byStack.flatMap((each) => [...each]))
   const unread = services.filter(
-    ({ id, name }) => leftOut.has(name) && !changes.some((each) => each.id === id),
+    ({ id, name, labels }) =>
+      (leftOut.has(name) || (isApp(labels) && !removedIds.has(id))) &&
+      !changes.some((each) => each.id === id),
   )
   const others = await readServices(
     unread.map(({ id }) => id),
     facts,
   )
-  return [...changes, ...others.map((each) => ({ ...toSpecChange(each), restarts: removedIds.has(each.ID) }))]
-    .filter(({ name }) => leftOut.has(name))
-    .map((each) => ({ ...each, leftOut: [], leftOutBefore: leftOut.get(each.name) ?? [] }))
+  return [
+    ...changes,
+    ...others.map((each) => ({ ...toSpecChange(each), restarts: removedIds.has(each.ID) })),
+  ].map((each) => ({
+    ...each,
+    leftOut: [],
+    leftOutBefore: leftOut.get(each.name) ?? [],
+    isOutsideProject: !leftOut.has(each.name),
+  }))
 }
 
 /** Omits anonymous volumes, which do not outlast their task. */
@@ -133,16 +159,34 @@ const listIgnoredPaths = ({ before, after }: ProjectService): string[] => [
   ...listMarked(after.Labels ?? {}, 'disposable'),
 ]
 
-/** Lists the container paths to check: left-out mounts, and mounts that this deploy adds. Longest path first. */
+/** Lists the container paths to check: left-out mounts, and mounts that the change adds. Longest path first. */
 function listTargets(service: ProjectService): string[] {
+  const { before, after, leftOut, leftOutBefore, isOutsideProject } = service
+  if (isOutsideProject && hasDisposableFiles(before)) return []
+  const mayHaveFiles = isOutsideProject
+    ? isApp(before.Labels ?? {})
+      ? ['/']
+      : []
+    : [...leftOut, ...leftOutBefore, ...listMountPoints(after)].map(cleanPath)
   const ignored = listIgnoredPaths(service)
   return [
-    ...new Set(
-      [...service.leftOut, ...service.leftOutBefore, ...listMountPoints(service.after)].map(cleanPath),
-    ),
-  ]
-    .filter((target) => !ignored.some((each) => isWithin(target, each)))
-    .toSorted((a, b) => b.length - a.length)
+    ...new Set([
+      ...mayHaveFiles.filter((target) => !ignored.some((each) => isWithin(target, each))),
+      // An anonymous volume can also be below another mount.
+      ...listNewMounts(service),
+    ]),
+  ].toSorted((a, b) => b.length - a.length)
+}
+
+/** The paths that get a writable mount, which hides what the tasks have written there. */
+export function listNewMounts({ before, after }: ProposedService): string[] {
+  const disposable = listMarked(after.Labels ?? {}, 'disposable')
+  return listMountPoints(after).filter(
+    (target) =>
+      findWritableMount(after, target) !== undefined &&
+      !listMountPoints(before ?? {}).includes(target) &&
+      !disposable.some((each) => isWithin(target, each)),
+  )
 }
 
 const findWritableMount = ({ TaskTemplate }: ServiceSpec, target: string) =>
@@ -156,24 +200,27 @@ async function checkTask(
   targets: readonly string[],
   facts: Context,
 ): Promise<FoundFile[] | PreflightProblem> {
-  const { name, after } = service
+  const { name, before, after, isOutsideProject } = service
   if (!task.isRunning && facts.state.nodes.get(task.nodeId)?.state !== 'ready') return []
   const container = { id: task.containerId.slice(0, 12), node: nodeNames([task.nodeId], facts.nodes) }
   const signal = withTimeout(facts.signal, TIMEOUT_MS)
   const getsMount = (target: string) => findWritableMount(after, target) !== undefined
-  const mustCheck = service.hadFilesAtRisk === true || targets.some(getsMount)
+  const isStrict = !isOutsideProject || databaseStorage(before)?.mount === null
+  const mustCheck = service.hadFilesAtRisk === true || (isStrict && targets.some(getsMount))
   const connecting = mustCheck ? signal : withTimeout(signal, SHORT_TIMEOUT_MS)
   try {
     const engine = await (await facts.nodeHost(task.nodeId, connecting)).engine(connecting)
     const files = await findWrittenFiles(
       engine,
       task,
-      { targets, ignored: listIgnoredPaths(service), getsMount },
+      { targets, ignored: listIgnoredPaths(service), getsMount, isOutsideProject },
       signal,
     )
     // Docker's list omits the content of a volume that the image declares.
     const findTarget = (path: string) => targets.find((each) => getsMount(each) && isWithin(path, each))
-    const volumes = targets.some(getsMount) ? [{ containerId: task.containerId, named: [] }] : []
+    const volumes = targets.some(getsMount)
+      ? [{ containerId: task.containerId, named: mountsOf(before).map(({ Source }) => Source) }]
+      : []
     if (volumes.length > 0)
       for (const { target } of await findAnonymousData(
         engine,
@@ -188,7 +235,7 @@ async function checkTask(
     const problem = warning(
       'plan.containerUnchecked',
       name,
-      `Swarmdeck could not check whether ${name} on ${container.node} has written files below ${formatList(targets)}. This change would delete such files.`,
+      `Swarmdeck could not check whether ${name} on ${container.node} has written files ${targets.includes('/') ? 'outside its mounts' : `below ${formatList(targets)}`}. This change would delete such files.`,
       `To list them, run docker diff ${container.id} on ${container.node}. To let Swarmdeck check, add the node to ~/.ssh/known_hosts.`,
     )
     return mustCheck ? asDataLoss(problem) : problem
@@ -249,11 +296,16 @@ function describeFiles(
       ...(twice ? [asDataLoss(conflict)] : []),
     ]
   }
-  const folders = [...new Set(files.flatMap(({ folder }) => folder ?? []))]
+  const folders = [...new Set(files.flatMap(({ folder }) => folder ?? []))].toSorted()
   const loose = files.filter(({ folder }) => folder === null).map((each) => withoutLogSuffix(each.path))
-  const key = name.slice((before.Labels?.[STACK_LABEL] ?? '').length + 1)
+  const disposable = [...new Set(mount ? [target] : [...folders, ...loose])].slice(0, 5)
+  const message = `${name} has written files that are only in its ${task.isRunning ? '' : 'stopped '}container ${task.containerId.slice(0, 12)} on ${nodeNames([task.nodeId], facts.nodes)}, such as ${path}. They are lost with that container.`
+  if (service.isOutsideProject) {
+    const found = { task, folders: mount ? [target] : folders, loose: mount ? [] : loose }
+    return [asDataLoss({ ...report(message, ''), ...adviseOnFiles(service, found, facts) })]
+  }
   const text = folders.join(',')
-  const id = `services.${key}.${DATA_FOLDERS_CHOICE}`
+  const id = `services.${toServiceKey(before)}.${DATA_FOLDERS_CHOICE}`
   const choice = { kind: 'choice', id, way: 'keep', text, label: `Keep ${formatList(folders)}` } as const
   const canChoose = !mount && folders.length > 0 && target !== '/'
   const hints = mount
@@ -268,12 +320,6 @@ function describeFiles(
         loose.length > 0 &&
           `${loose[0]} is beside the code, so it cannot have its own volume. Move it to a new folder in the container, such as ${posix.join(posix.dirname(loose[0] ?? ''), 'data')}, make the app use that path, and deploy again.`,
       ]
-  const disposable = [...new Set(mount ? [target] : [...folders, ...loose])].slice(0, 5).join(',')
-  const problem = report(
-    `${name} has written files that are only in its ${task.isRunning ? '' : 'stopped '}container ${task.containerId.slice(0, 12)} on ${nodeNames([task.nodeId], facts.nodes)}, such as ${path}. They are lost with that container.`,
-    [...hints, `If they do not matter, add the service label swarmdeck.data.disposable=${disposable}.`]
-      .filter(Boolean)
-      .join(' '),
-  )
+  const problem = report(message, [...hints, adviseLabel(disposable)].filter(Boolean).join(' '))
   return [asDataLoss({ ...problem, ...(canChoose && { fixes: [choice] }) })]
 }

@@ -63,7 +63,13 @@ const hasChanged = (name: string, current: readonly string[] = [], next: readonl
   Boolean(variableValue(next, name)) && variableValue(next, name) !== variableValue(current, name)
 
 export const checkDatabasePassword: Check = async (_, facts) =>
-  (await Promise.all(facts.projectServices.map((service) => checkService(service, facts)))).flat()
+  (
+    await Promise.all(
+      facts.projectServices
+        .filter(({ isOutsideProject }) => !isOutsideProject)
+        .map((service) => checkService(service, facts)),
+    )
+  ).flat()
 
 async function checkService(service: SpecChange, facts: Facts): Promise<PreflightProblem[]> {
   const { name, before, after } = service

@@ -7,6 +7,7 @@ import { localData } from '../../../shared/model/swarm/service.ts'
 import { readMounts } from '../../../shared/services/serviceSettings.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { isSpecChange, type ProposedService } from '../../core/actions/proposal.ts'
 import { imageOf, rawSpec } from '../../core/state/read/rawService.ts'
@@ -20,7 +21,9 @@ import {
   summarizeSpec,
 } from '../services/index.ts'
 import { asDataLoss, forEachService, warning, type Facts, type PreflightProblem } from './check.ts'
+import { listNewMounts } from './checkContainerFiles.ts'
 import { isDisposable } from './dataRisk.ts'
+import { adviseLabel, adviseOnFiles } from './fileRisk.ts'
 
 /** Returns null for a client such as pg_dump, and for a server whose data is not meant to last. */
 function findServerStorage(spec: ServiceSpec, labeled = spec): DatabaseStorage | null {
@@ -67,15 +70,27 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
     spec !== null &&
     (hasKnownLayout(baseImageOf(summarizeSpec(spec).image, spec.Labels)) ||
       readMounts(spec).every(({ readOnly }) => readOnly))
-  if (current !== null && isCertain(before) && (await stopsTasks(service, facts)))
-    return asDataLoss(
-      warning(
-        'plan.databaseMount',
-        name,
-        `${name} would lose its database, which is in an anonymous volume.`,
-        `Back up the database, ${advise(current)}, and restore the backup. If the data does not matter, add the service label swarmdeck.data.disposable=${current.mountAt}.`,
-      ),
-    )
+  // If the data folder gets a mount, `checkContainerFiles` has its files copied, or refuses the change.
+  const isHandled = current?.kind !== 'redis' && listNewMounts(service).includes(current?.mountAt ?? '')
+  if (
+    isSpecChange(service) &&
+    current &&
+    !isHandled &&
+    isCertain(before) &&
+    (await stopsTasks(service, facts))
+  ) {
+    const [task] = await facts.readRunningTasks(service)
+    const message = `${name} would lose its database, which is in an anonymous volume.`
+    const hint = `Back up the database, ${advise(current)}, and restore the backup. ${adviseLabel([current.mountAt])}`
+    // Only a stack's deploy can copy the files while the server is stopped.
+    const canCopy = task && before?.Labels?.[STACK_LABEL] !== undefined
+    return asDataLoss({
+      ...warning('plan.databaseMount', name, message, hint),
+      ...(canCopy &&
+        !current.hiddenMount &&
+        adviseOnFiles(service, { task, folders: [current.mountAt] }, facts)),
+    })
+  }
   const next = findUnsaved(after)
   if (next === null) return null
   return warning(
@@ -162,7 +177,7 @@ export const checkDatabaseVersion = forEachService(async (service, facts) => {
   }
   // A project's deploy has pulled a newer image for the same tag. A rollback reuses an earlier image.
   const isPulled =
-    facts.projectServices.some(({ id }) => id === service.id) &&
+    facts.projectServices.some(({ id, isOutsideProject }) => id === service.id && !isOutsideProject) &&
     service.reusesImage !== true &&
     withoutDigest(imageOf(before)) === withoutDigest(imageOf(after)) &&
     readMounts(service.before).some(({ type, readOnly }) => type !== 'tmpfs' && !readOnly)

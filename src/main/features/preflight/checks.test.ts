@@ -259,10 +259,11 @@ async function checkRunning(
 }
 
 it.each([
-  [{}, { Hostname: 'mq' }, ['"abcdef012345"']],
-  [{}, {}, ['"abcdef012345"']],
-  [{ Hostname: 'old' }, { Hostname: 'mq' }, ['"old"']],
-  [{}, { Hostname: 'abcdef012345' }, []],
+  [{}, { Hostname: 'mq' }, ['plan.queuesLost "abcdef012345"']],
+  [{ Hostname: 'old' }, { Hostname: 'mq' }, ['plan.queuesLost "old"']],
+  [{}, {}, ['plan.hostnameKept "abcdef012345"']],
+  [{ Hostname: 'old' }, {}, ['plan.hostnameKept "old"']],
+  [{}, { Hostname: 'abcdef012345' }, ['plan.hostnameKept "abcdef012345"']],
   [{ Hostname: 'mq' }, { Hostname: 'mq' }, []],
   [{}, { Env: ['RABBITMQ_NODENAME=rabbit@localhost'] }, []],
   [{ Mounts: [] }, { Mounts: [] }, []],
@@ -272,7 +273,7 @@ it.each([
     const Mounts = [{ Type: 'volume', Source: 'queues', Target: '/var/lib/rabbitmq' }]
     const problems = await checkRunning(specOf({ Mounts, ...before }), specOf({ Mounts, ...after }))
     expect(
-      problems.flatMap(({ code, hint }) => (code === 'plan.queuesLost' ? /".*"/.exec(hint) : [])),
+      problems.flatMap(({ code, hint }) => /".*"/.exec(hint)?.map((name) => `${code} ${name}`) ?? []),
     ).toEqual(names)
   },
 )

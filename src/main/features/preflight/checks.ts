@@ -1,5 +1,5 @@
 // Every check that runs before a service changes. Test a warning in `checks.test.ts`, and a refusal in
-// `refusals.integration.test.ts` and `hazards.integration.test.ts`. CONTRIBUTING.md has the recipe.
+// `refusals.integration.test.ts` and a `hazard*.integration.test.ts`. CONTRIBUTING.md has the recipe.
 import type { Check } from './check.ts'
 import { checkAddresses } from './checkAddresses.ts'
 import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'

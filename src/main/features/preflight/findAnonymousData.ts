@@ -1,6 +1,7 @@
 // Finds the anonymous volumes that tasks have written to. Needs neither a shell nor a helper container.
 import { posix } from 'node:path'
 import { z } from 'zod'
+import { isDatabaseFile } from '../../../shared/databases/databaseFiles.ts'
 import { isCacheTarget } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { listContainers, readContainerArchive } from '../../core/docker/api/containers.ts'
@@ -8,6 +9,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { list, numberOrZero, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { tarEntries } from '../../core/docker/tarEntries.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
+import { isUserData } from './findContainerFiles.ts'
 
 const containerRecord = z.object({
   Id: text,
@@ -16,6 +18,13 @@ const containerRecord = z.object({
 })
 
 const MAX_READ_BYTES = 4 * 1024 * 1024
+/** Applies after a folder for uploads has changed, because the image's own files may come first. */
+const MAX_SEARCHED_BYTES = 256 * 1024 * 1024
+/** An entrypoint may write settings into a folder such as `data`. */
+const START_SECONDS = 3
+const UPLOAD_FOLDER = /\/(?:uploads?|media|attachments)\//i
+/** An image that is built from Redis, or is compatible with it, is usually a cache too. */
+const REDIS_FILE = /\.(?:rdb|aof|dfs|aof\.manifest)$/
 /** More IDs would make the URL too long. */
 const MAX_FILTERED_IDS = 50
 const CONCURRENCY = 4
@@ -24,13 +33,20 @@ export interface TaskVolumes {
   readonly containerId: string | null
   /** A service can mount a formerly anonymous volume by its name. */
   readonly named: readonly string[]
+  /** When the task reached the state `running`. If set, the volumes are searched for a database or an upload. */
+  readonly runningSince?: string | undefined
 }
 
-interface AnonymousData<T> {
-  readonly task: T
-  readonly target: string
+interface WrittenFiles {
   /** False if the volume was too large or too slow to read. */
   readonly isVerified: boolean
+  /** The first database or upload. */
+  readonly userFile?: string
+}
+
+export interface AnonymousData<T> extends WrittenFiles {
+  readonly task: T
+  readonly target: string
 }
 
 /** @param engine the engine of the tasks' node */
@@ -51,41 +67,54 @@ export async function findAnonymousData<T extends TaskVolumes>(
     const files = {
       id: container.Id,
       since: container.Created,
+      runningSince: task.runningSince,
       targets: container.Mounts.map(({ Destination }) => Destination),
     }
     for (const { Name, Destination: target } of container.Mounts) {
       const isAnonymous = /^[0-9a-f]{64}$/.test(Name) && !task.named.includes(Name)
       if (!isAnonymous || !isRelevant(task, target)) continue
-      const hasData = await hasWrittenFiles(engine, files, target, signal).catch(() => null)
-      if (hasData !== false) found.push({ task, target, isVerified: hasData === true })
+      const written = await searchVolume(engine, files, target, signal).catch(() => ({ isVerified: false }))
+      if (written !== null) found.push({ task, target, ...written })
     }
   })
   return found
 }
 
-/** `since` is in Unix seconds, and `targets` are all of the container's mounts. Returns null at the size limit. */
-export async function hasWrittenFiles(
+interface SearchedContainer extends Pick<TaskVolumes, 'runningSince'> {
+  readonly id: string
+  /** Older files came from the image. In Unix seconds. */
+  readonly since: number
+  /** All of the container's mounts. */
+  readonly targets: readonly string[]
+}
+
+/** Returns null if no file was written to the volume. */
+export async function searchVolume(
   engine: Engine,
-  {
-    id,
-    since,
-    targets,
-  }: { readonly id: string; readonly since: number; readonly targets: readonly string[] },
+  { id, since, targets, runningSince }: SearchedContainer,
   target: string,
   signal: AbortSignal,
-): Promise<boolean | null> {
+): Promise<WrittenFiles | null> {
   const nested = targets.filter((each) => each !== target && isWithin(each, target))
+  const startEnd = Date.parse(runningSince ?? '') / 1000 + START_SECONDS
   const archive = await readContainerArchive(engine, id, signal, { path: target, about: 'a volume' })
   try {
-    let bytes = 0
+    let [bytes, maxBytes, isWritten] = [0, MAX_READ_BYTES, false]
     for await (const { path, size, modifiedAt } of tarEntries(archive, new Set())) {
       const file = posix.join(posix.dirname(target), path)
-      const isData = !isCacheTarget(file) && !nested.some((each) => isWithin(file, each))
-      if (isData && size > 0 && modifiedAt >= since) return true
+      const isNew =
+        modifiedAt >= since && !isCacheTarget(file) && !nested.some((each) => isWithin(file, each))
+      if (isNew && UPLOAD_FOLDER.test(file)) maxBytes = MAX_SEARCHED_BYTES
+      if (isNew && size > 0) {
+        if (runningSince === undefined) return { isVerified: true }
+        const isLate = modifiedAt > startEnd || isDatabaseFile(file) || UPLOAD_FOLDER.test(file)
+        if (isLate && isUserData(file) && !REDIS_FILE.test(file)) return { isVerified: true, userFile: file }
+        isWritten = true
+      }
       bytes += size
-      if (bytes > MAX_READ_BYTES) return null
+      if (bytes > maxBytes) return { isVerified: isWritten }
     }
-    return false
+    return isWritten ? { isVerified: true } : null
   } finally {
     archive.destroy()
   }

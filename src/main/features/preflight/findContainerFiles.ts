@@ -94,10 +94,18 @@ export interface FileSearch {
   readonly ignored: readonly string[]
   /** Whether a writable mount will hide the target. The files from the task's start then count too. */
   readonly getsMount: (target: string) => boolean
+  /** If true, only databases and uploads count, as for the target `/`. */
+  readonly isOutsideProject?: boolean | undefined
 }
 
 const isUserFile = (relative: string): boolean =>
   findDataFolder(relative) !== undefined || (DOCUMENT.test(relative) && !BUILD_OUTPUT.test(relative))
+
+/** Whether a file is a database or an upload, judging by its absolute path alone. */
+export const isUserData = (path: string): boolean =>
+  !GENERATED.test(path) &&
+  !SYSTEM_PATH.test(path) &&
+  (isDatabaseFile(path) || (isUserFile(path) && !TEMPORARY.test(path)))
 
 /**
  * Returns a sample of the files, with databases first. Docker also lists empty folders, the mount points that it
@@ -106,7 +114,7 @@ const isUserFile = (relative: string): boolean =>
 export async function findWrittenFiles(
   engine: Engine,
   task: TaskContainer,
-  { targets, ignored, getsMount }: FileSearch,
+  { targets, ignored, getsMount, isOutsideProject }: FileSearch,
   signal: AbortSignal,
 ): Promise<WrittenFile[]> {
   const { containerId: id } = task
@@ -118,11 +126,11 @@ export async function findWrittenFiles(
       return []
     const relative = `/${posix.relative(target, path)}`
     const isDatabase = isDatabaseFile(path)
-    const rank = isDatabase ? 0 : isUserFile(relative) ? 1 : isAdded ? 2 : 3
+    const rank = isDatabase ? 0 : isUserFile(isOutsideProject ? path : relative) ? 1 : isAdded ? 2 : 3
     const isSkipped =
       GENERATED.test(relative) ||
       (!isDatabase && !getsMount(target) && TEMPORARY.test(relative)) ||
-      (target === '/' && (rank > 1 || SYSTEM_PATH.test(path)))
+      ((target === '/' || isOutsideProject) && !isUserData(path))
     return isSkipped ? [] : { path, target, relative, isAdded, rank }
   })
   if (candidates.length === 0) return []

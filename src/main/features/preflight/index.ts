@@ -7,7 +7,8 @@ export type {
   PreflightContext,
   PreflightProblem,
 } from './check.ts'
-export { checkContainerFiles, CONTAINER_FILES_CODE } from './checkContainerFiles.ts'
+export { checkContainerFiles } from './checkContainerFiles.ts'
+export { FILE_CODES } from './fileRisk.ts'
 export { assertCanRestart } from './checkOtherServers.ts'
 export { listTaskContainers, readChanges, type TaskContainer } from './findContainerFiles.ts'
 export { checkSshPorts } from './checkSshPorts.ts'
@@ -15,7 +16,7 @@ export { assertNotStopped } from './checkStoppedStack.ts'
 export { findReplacedServers } from './databaseServer.ts'
 export { findBusyMounts } from './findBusyMounts.ts'
 export { findDataNodes } from './findDataNodes.ts'
-export { hasWrittenFiles } from './findAnonymousData.ts'
+export { searchVolume } from './findAnonymousData.ts'
 export { assertAccepted, dataAtRiskError, listRisks, toPlanFindings } from './refusal.ts'
 export { createPreflightContext, runPreflight, type PreflightResult } from './runPreflight.ts'
 export { CONVERT_HINT } from './checkPortHolders.ts'

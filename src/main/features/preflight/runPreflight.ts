@@ -31,6 +31,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     managesData: proposal.managesData === true,
     managesStack: proposal.managesStack === true,
     mayCreateFolders: proposal.mayCreateFolders === true,
+    skipsFiles: proposal.skipsFiles,
     removedIds: new Set(proposal.removedIds),
     projectServices: proposal.projectServices ?? [],
     leftOutMounts: proposal.projectServices ? undefined : context.leftOutMounts,

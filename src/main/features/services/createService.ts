@@ -321,28 +321,44 @@ async function propose(draft: ServiceDraft, { engine, signal }: ActionContext): 
   )
 }
 
+/** Adds the constraint that keeps the service with its local data, or warns if the node is not known. */
+async function pinDraft({ draft, pinStorage }: CreateAction, { tools, signal }: ActionContext) {
+  const storage = pinStorage === false ? null : await tools.planStorage?.(draft, signal)
+  if (!storage) return { draft, notes: [] }
+  const { constraint, description } = storage
+  if (constraint === null)
+    return { draft, notes: [consequence('warn', `${draft.name} is not pinned. ${description}`)] }
+  return {
+    draft: { ...draft, constraints: [...draft.constraints, constraint] },
+    notes: [
+      ...storage.findings.map(({ message, hint }) => consequence('warn', message, hint)),
+      consequence('ok', `${draft.name} gets the constraint ${constraint}, so that it stays with its data.`),
+    ],
+  }
+}
+
 export const create = defineAction<'service.create'>({
-  preview: async ({ draft }, context) => {
+  preview: async (action, context) => {
     const { tools, signal } = context
+    const { draft, notes } = await pinDraft(action, context)
     const service = await propose(draft, context)
     const [folders] = await Promise.all([
       previewHostFolders(service, context),
       tools.preflight({ services: [service] }, context),
     ])
     const preview = createPreview(draft, await tools.clusterState(signal))
-    return { ...preview, consequences: [...preview.consequences, ...folders] }
+    return { ...preview, consequences: [...preview.consequences, ...notes, ...folders] }
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const { mounts, warnings } = await checkNewMounts(
-      action.draft.mounts,
-      { mounts: [], constraints: action.draft.constraints },
-      context,
-    )
-    warnings.push(...(await prepareHostFolders(await propose(action.draft, context), context)))
+    const { draft, notes } = await pinDraft(action, context)
+    const current = { mounts: [], constraints: draft.constraints }
+    const { mounts, warnings } = await checkNewMounts(draft.mounts, current, context)
+    warnings.push(...notes.map(({ text }) => text))
+    warnings.push(...(await prepareHostFolders(await propose(draft, context), context)))
     const accepted = await createService(
       engine,
-      { ...action, draft: { ...action.draft, mounts } },
+      { ...action, draft: { ...draft, mounts } },
       tools.logins,
       signal,
     )

@@ -1,3 +1,4 @@
+import { hasQueueVolume, hostnameOf } from '../../../shared/databases/rabbitMq.ts'
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
@@ -64,7 +65,10 @@ export async function rollbackService(
   const service = await readService(engine, action.service, signal)
   const previous = await readTarget(engine, service, signal)
   const canUseNativeRollback =
-    !willPin && previous === service.PreviousSpec && !losesPlacement(service.Spec, previous)
+    !willPin &&
+    previous === service.PreviousSpec &&
+    !losesPlacement(service.Spec, previous) &&
+    !(hasQueueVolume(previous) && hostnameOf(previous) === undefined)
   const { before, warnings } = await updateServiceSpec(
     engine,
     action.service,

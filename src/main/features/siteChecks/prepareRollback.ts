@@ -69,7 +69,9 @@ export async function prepareRollback(
       throw new AppError('operation.failed', 'None of the changed services can be rolled back safely.')
     const engine = await cluster.engine(signal)
     const context = { ...(await createPreflightContext({ engine, tools, signal })), isUnattended: true }
-    assertAccepted((await runPreflight({ services: changes }, context)).problems, { isRule: true })
+    assertAccepted((await runPreflight({ services: changes, skipsFiles: true }, context)).problems, {
+      isRule: true,
+    })
     const started = []
     for (const { id, name } of changes) {
       const { follow } = await rollbackService(engine, { kind: 'service.rollback', service: id }, signal)

@@ -35,6 +35,7 @@ import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevisio
 import { watchUnfinishedDeploys } from './revisions/unfinishedDeploys.ts'
 import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { planServiceStorage } from './storageNode/planServiceStorage.ts'
 import { listLeftOutMounts } from './plan/listProjectServices.ts'
 import { syncStacks } from './sharedHistory/syncStacks.ts'
 import { findContainerFiles, watchContainerFiles, type ContainerFilesRequest } from './watchContainerFiles.ts'
@@ -205,7 +206,13 @@ export function createStacksFeature(
       id,
     }: ActionTools['connection']): Pick<
       ActionTools,
-      'stackFile' | 'findVolumes' | 'keptImages' | 'leftOutMounts' | 'listReleases' | 'recordRestoredFiles'
+      | 'stackFile'
+      | 'findVolumes'
+      | 'keptImages'
+      | 'leftOutMounts'
+      | 'listReleases'
+      | 'planStorage'
+      | 'recordRestoredFiles'
     > => ({
       listReleases: async (stack, signal) => {
         await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })
@@ -219,6 +226,14 @@ export function createStacksFeature(
         if (history[0] === undefined || !hasOlderFiles(history, volume, backupAt)) return
         stacks.revisions.stamp(history[0].revision.id, 'restoredAtMs', clusterTime(info, Date.now()))
         await sharedHistory.publish(id, stack)
+      },
+      planStorage: async (draft, signal) => {
+        const [engine, state] = [
+          await clusters.engine(id, signal),
+          await clusters.get(id).feed.synced(signal),
+        ]
+        const request = { connectionId: id, form: { draft }, isScript: true }
+        return planServiceStorage({ engine, state, logins: loginsOf(id), stacks }, request, signal)
       },
       leftOutMounts: async (stack, signal) => {
         await syncStacks(sharedHistory, id, [stack], signal, { ifChanged: true })

@@ -1,5 +1,6 @@
 // Parses the REST shorthand for a service, such as `{"name":"web","image":"nginx","replicas":2}`.
 import { z } from 'zod'
+import { pinStorage } from '../../../shared/actions/describeAction.ts'
 import { replicaCount, serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
 import { parseInput } from './request.ts'
 
@@ -11,7 +12,7 @@ const shorthandSchema = z.looseObject({
 })
 
 /** The request body schema for the OpenAPI document. `parseServiceBody` does the actual validation. */
-export const serviceBody = z.object({ ...serviceDraft.shape, ...shorthandSchema.shape })
+export const serviceBody = z.object({ ...serviceDraft.shape, ...shorthandSchema.shape, pinStorage })
 
 /**
  * Accepts a full service draft, with these optional shorthands:

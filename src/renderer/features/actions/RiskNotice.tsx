@@ -3,11 +3,13 @@ import { Box, Button, Checkbox, Stack } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
+import { editService } from '../../../shared/actions/services.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { risks as risksSchema, type DataRisk, type Risks } from '../../../shared/model/data/dataRisk.ts'
 import type { ServiceChange } from '../../../shared/services/serviceChange.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import { Fixes } from '../../ui/notice/Fixes.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { Details } from '../../ui/dialog/Details.tsx'
 
@@ -81,12 +83,15 @@ export function RiskNotice({
   if (risks.length === 0) return null
   const fixable = risks.filter((risk) => findFix(risk) !== null)
   const losesData = risks.some(({ isOutage }) => !isOutage)
-  const details = risks.flatMap(({ text, detail }) => (explained.includes(text) ? [] : detail))
-  const advice = [...new Set(details)].map((detail) => (
-    <p key={detail} style={{ whiteSpace: 'pre-line', overflowWrap: 'anywhere' }}>
-      {detail}
-    </p>
-  ))
+  const unexplained = risks.filter(({ text }) => !explained.includes(text))
+  const advice = [...new Map(unexplained.map((risk) => [risk.detail, risk])).values()].map(
+    ({ detail, fixes }) => (
+      <div key={detail}>
+        <p style={{ whiteSpace: 'pre-line', overflowWrap: 'anywhere' }}>{detail}</p>
+        <Fixes fixes={fixes?.filter(({ kind }) => kind === 'shell')} />
+      </div>
+    ),
+  )
   return (
     <AttentionNotice
       tone="warn"
@@ -119,8 +124,16 @@ export function RiskNotice({
   )
 }
 
-/** Neither edit restarts a task. */
-function findFix({ service, pin, needsStopFirst }: Risk): { label: string; changes: ServiceChange[] } | null {
+/** None of these edits restarts a task. */
+function findFix({
+  service,
+  pin,
+  needsStopFirst,
+  fixes,
+}: Risk): { label: string; changes: ServiceChange[] } | null {
+  const fix = fixes?.find((each) => each.kind === 'action')
+  const edit = editService.schema.safeParse(fix?.action).data
+  if (fix && edit) return { label: fix.label, changes: edit.changes }
   if (pin !== undefined)
     return {
       label: `Pin ${service} to ${pin.node}`,

@@ -19,6 +19,7 @@ const runningContainer = z.object({
   hasFinished: z.boolean(),
   // Stored drafts may lack the fields below.
   container: text.optional(),
+  hostname: text.optional(),
   /** True if the container is not running, although others of its project are. */
   isStopped: z.boolean().optional(),
   /** `NAME=value`. `ownEnv` leaves out the image's defaults. */

@@ -30,6 +30,7 @@ import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
 import { addDataFolders } from './service/dataFolders.ts'
 import { recordEmptiedMounts } from './service/emptiedMounts.ts'
+import { keepFolders } from './service/keptFolders.ts'
 import { moveFolderChoices } from './service/keptMount.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
 import { adaptMounts, expandMounts } from './service/mounts.ts'
@@ -203,7 +204,7 @@ function translateServices(top: RuleContext): void {
   moveFolderChoices(stack)
   separateNamedVolumes(stack)
   recordEmptiedMounts(stack)
-  apply(keepRunningProject, adaptService, keepAnonymousData)
+  apply(keepRunningProject, adaptService, keepAnonymousData, keepFolders)
   if (stack.conversion || stack.deployed?.isConverted) apply(keepRunningPorts)
   apply(labelBuiltDatabase)
   adaptEndpoints(services)

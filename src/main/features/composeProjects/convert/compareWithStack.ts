@@ -16,7 +16,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import { readListeners } from '../../../core/hosts/containerListeners.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { hasWrittenFiles } from '../../preflight/index.ts'
+import { searchVolume } from '../../preflight/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import { findLocalMounts, type DesiredService } from '../../stacks/index.ts'
 import { checkLocalNetworks } from './checkLocalNetworks.ts'
@@ -123,7 +123,7 @@ async function hasData(
   const volumeCreatedAt = textOf(getPath(await inspectRawVolume(engine, source, signal), 'CreatedAt'))
   const since = Math.min(Date.parse(volumeCreatedAt), Date.parse(imageCreatedAt)) / 1000 || 0
   const targets = mounts.map((each) => each.target)
-  return (await hasWrittenFiles(engine, { id, since, targets }, target, signal)) !== false
+  return (await searchVolume(engine, { id, since, targets }, target, signal)) !== null
 }
 
 async function compareImage(container: InspectedContainer, service: Service, { engine, signal }: Context) {

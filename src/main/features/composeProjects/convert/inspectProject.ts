@@ -25,6 +25,7 @@ const containerRecord = z.object({
   State: z.object({ ExitCode: numberOrZero }).nullish(),
   Config: z.object({
     Image: text,
+    Hostname: text,
     Env: words,
     Cmd: words,
     Entrypoint: words,
@@ -91,6 +92,7 @@ export async function readDetails(engine: Engine, id: string, signal: AbortSigna
     imageId,
     imageCreatedAt: running?.Created ?? '',
     hasTagMoved,
+    hostname: Config.Hostname,
     env: Config.Env,
     /** Without the image's defaults. */
     ownEnv: running ? Config.Env.filter((each) => !running.Config?.Env.includes(each)) : [],
@@ -149,6 +151,7 @@ export const describeServices = ({ containers, running }: InspectedProject): Run
   containers.map((each) => ({
     name: each.service,
     container: each.name,
+    hostname: each.hostname,
     image: each.image,
     exactImage: each.exactImage,
     mounts: each.mounts.map(({ source, target }) => ({ source, target })),

@@ -56,6 +56,9 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     }
     // Each update can push the oldest stopped container out of Swarm's task history.
     const first = await read()
+    // Stopping the tasks is safe only if their files can be copied afterward.
+    for (const { nodeId } of [...first.filter(({ isRunning }) => isRunning), ...(service.copies ?? [])])
+      await (await tools.nodeHost(nodeId, stop)).engine(stop)
     const stopped = first.filter(({ isRunning }) => !isRunning)
     await copy(stopped)
     if (first.length > stopped.length) yield { detail: 'Stopping its tasks' }

@@ -25,6 +25,9 @@ import { TASK_DEFAULT_FIELD } from '../plan/updateDefaults.ts'
 import { toProxySteps } from '../domains/proxySetupStep.ts'
 import { withPrunedBuilds } from '../build/pruneBuilds.ts'
 
+/** Listing a container's changes can take a minute, so a deploy trusts a plan that is newer than this. */
+const FILE_CHECK_VALID_MS = 30_000
+
 const BUILT_FIELD = /^(?:image$|placement\.constraints$|platforms\.)/
 const FORWARDED_ADVICE =
   'Traefik handles HTTPS. If the app builds links or checks origins, make it trust the X-Forwarded-Proto header.'
@@ -185,6 +188,9 @@ export async function startDeploy(
       hasUntestedShares: true,
       mayCreateFolders: plan.folders !== undefined,
       projectServices: pendingPlan.projectServices,
+      skipsFiles:
+        pendingPlan.skipsFiles === true ||
+        (plan.dataRisks === undefined && Date.now() - Date.parse(plan.asOf) < FILE_CHECK_VALID_MS),
       replacedProject: replacement?.project,
     },
     { engine, signal },

@@ -1,4 +1,5 @@
 // Records a deploy as a revision, and saves its outcome when it finishes.
+import { hasQueueVolume, hostnameOf } from '../../../../shared/databases/rabbitMq.ts'
 import { hasRestoredFiles } from '../revisions/restoredFiles.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
 import type { BuildLine } from '../../../../shared/model/apps/app.ts'
@@ -178,6 +179,10 @@ export function toRevisionDocument(pending: PendingPlan): NewRevision['document'
   const { plan, source } = pending
   const count = (...verbs: readonly string[]): number =>
     plan.items.filter(({ verb }) => verbs.includes(verb)).length
+  const hostnames = pending.services.flatMap(({ name, spec }) => {
+    const hostname = hasQueueVolume(spec) && hostnameOf(spec)
+    return hostname ? [[name, hostname] as const] : []
+  })
   return {
     source: withoutSecrets(source, pending.secretFiles),
     secretFiles: [...pending.secretFiles],
@@ -187,6 +192,7 @@ export function toRevisionDocument(pending: PendingPlan): NewRevision['document'
       Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }]),
     ),
     images: Object.fromEntries(pending.services.map(({ name, spec }) => [name, imageOf(spec)])),
+    ...(hostnames.length > 0 && { hostnames: Object.fromEntries(hostnames) }),
     created: count('create'),
     updated: count('update', 'replace'),
     removed: count('remove'),

@@ -3,7 +3,7 @@ import { posix } from 'node:path'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { proxyNetwork } from '../../../../shared/network/proxyService.ts'
-import { CONTAINER_FILES_CODE, listRisks, runPreflight, toPlanFindings } from '../../preflight/index.ts'
+import { FILE_CODES, listRisks, runPreflight, toPlanFindings } from '../../preflight/index.ts'
 import { getAssignedPorts, planHostFolders, publishedPorts } from '../../services/index.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
 import { findLostEdits } from '../fileSync/folderEdits.ts'
@@ -42,7 +42,12 @@ export async function checkChanges(
   })
   const replaced = new Set([...services, ...removed].map(({ name }) => name))
   const remaining = observed.live.services.filter(({ name }) => !replaced.has(name))
-  const checked = { ...proposal, projectServices, mayCreateFolders: folders.length > 0 }
+  const checked = {
+    ...proposal,
+    projectServices,
+    mayCreateFolders: folders.length > 0,
+    skipsFiles: options.skipsFiles === true,
+  }
   const preflight = await runPreflight(checked, {
     ...context,
     // The deploy applies the stricter checks for rules.
@@ -74,7 +79,7 @@ export async function checkChanges(
       ...each,
       copies: preflight.problems.flatMap(({ item, copy }) => (item === each.name && copy) || []),
       hadFilesAtRisk: preflight.problems.some(
-        ({ code, item, harm }) => code === CONTAINER_FILES_CODE && item === each.name && harm,
+        ({ code, item, harm }) => FILE_CODES.includes(code) && item === each.name && harm,
       ),
     })),
     findings: [
@@ -149,7 +154,7 @@ function listFindings(
     ...checks.findOlderObjects(items, live, stack),
     // If the files already have the manual changes, the deploy reverts nothing.
     ...checks
-      .findDrift(liveRevisions)
+      .findDrift(liveRevisions, items)
       .filter(({ item }) => !services.some(({ name, changes }) => name === item && !changes)),
     ...observed.findings.scaled,
   ]

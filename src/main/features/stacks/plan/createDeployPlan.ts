@@ -78,11 +78,12 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
       blocked: findings.some(({ severity }) => severity === 'error'),
       // Do not offer to change the running service, because this deploy would overwrite that change.
       ...(dataRisks && {
-        dataRisks: dataRisks.map(({ service, volumes, text, detail }) => ({
+        dataRisks: dataRisks.map(({ service, volumes, text, detail, fixes }) => ({
           service,
           volumes,
           text,
           detail,
+          ...(fixes && { fixes: fixes.filter(({ kind }) => kind !== 'action') }),
         })),
       }),
       ...(outageRisks && { outageRisks }),
@@ -108,6 +109,7 @@ export async function createDeployPlan(deps: PlanDeps, options: PlanOptions): Pr
     removedFirst: new Set(portConflictServices.map(({ name }) => name)),
     removedLast: new Set(lastServices.map(({ name }) => name)),
     projectServices: checked.projectServices,
+    skipsFiles: options.skipsFiles,
     digests: collectDigests(services),
   }
 }

@@ -51,7 +51,7 @@ it('suspects every path of a built service from 0.3, until a new translation nam
   expect(list({ ...untranslated, builds: {} }, { ...untranslated, notes: [] })).toEqual([[[], []]])
 })
 
-it('omits an ordinary stack and an unchanged service', () => {
-  expect(list(null, null)).toEqual([])
+it('omits an unchanged service, and one that an ordinary stack removes', () => {
+  expect(list(null, null, 'removes')).toEqual([])
   expect(list(translated('/a'), translated('/a'), 'keeps')).toEqual([])
 })

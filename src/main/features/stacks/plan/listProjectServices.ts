@@ -1,4 +1,4 @@
-// Lists the existing services of a Compose project that a deploy changes or removes, for the preflight.
+// Lists the existing services that a deploy changes or removes, with the mounts that a project leaves out.
 import { readProjectRecord, type ProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isSpecChange, type ProjectService, type Proposal } from '../../../core/actions/proposal.ts'
@@ -17,10 +17,13 @@ export function listProjectServices(
   return [
     ...(proposal.services ?? []).filter(isSpecChange).filter(({ name }) => changed.has(name)),
     ...removed.map(({ id, name, spec }) => ({ id, name, before: spec, after: spec, restarts: true })),
-  ].flatMap((service) => {
+  ].flatMap((service): ProjectService | [] => {
     const files = revisions.services.get(service.name)?.deployedBy.document.source
     const deployed = files === undefined ? null : readProjectRecord(files)
-    if (record === null && deployed === null) return []
+    if (record === null && deployed === null)
+      return changed.has(service.name)
+        ? { ...service, leftOut: [], leftOutBefore: [], isOutsideProject: true }
+        : []
     const key = service.name.slice(stack.length + 1)
     const next = changed.has(service.name) ? record : null
     // A new translation either names each left-out mount, or mounts something there.

@@ -97,6 +97,9 @@ export async function observeSwarm(deps: PlanDeps, options: PlanOptions) {
   return {
     requests,
     record: readProjectRecord(options.source),
+    hostnames: Object.fromEntries(
+      deps.history.toReversed().flatMap(({ document }) => Object.entries(document.hostnames ?? {})),
+    ),
     ports,
     live,
     stackServices,

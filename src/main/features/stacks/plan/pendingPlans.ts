@@ -92,6 +92,7 @@ export interface PendingPlan {
   /** The removed services that can run until the deploy has succeeded. As with Docker, a plain stack has none. */
   readonly removedLast?: ReadonlySet<string>
   readonly projectServices?: readonly ProjectService[]
+  readonly skipsFiles?: boolean | undefined
   /** A hash of each field of each service. The hashes are used later to detect manual changes. */
   readonly digests: FieldDigests
   /** Variables that have neither a value nor a default. An empty string was substituted for each. */

@@ -255,9 +255,14 @@ export function findMissingExternals(requests: StackRequests, live: LiveSwarm): 
   })
 }
 
-export function findDrift({ services }: LiveRevisions): PlanFinding[] {
-  return [...services].flatMap(([name, { deployedBy, drift }]) =>
-    drift.length === 0
+export function findDrift({ services }: LiveRevisions, items: readonly PlanItem[]): PlanFinding[] {
+  return [...services].flatMap(([name, { deployedBy, drift: changed }]) => {
+    const planned = items.find((each) => each.name === name)?.fields ?? []
+    // RabbitMQ keeps a host name that the file lacks.
+    const drift = changed.filter(
+      (field) => field !== 'hostname' || planned.some((each) => each.name === field),
+    )
+    return drift.length === 0
       ? []
       : [
           createFinding(
@@ -267,8 +272,8 @@ export function findDrift({ services }: LiveRevisions): PlanFinding[] {
             `These settings of ${name} have changed since revision ${deployedBy.revision.number}: ${formatList(withoutImageFields(drift, deployedBy.document.images[name]))}.`,
             'Deploying will revert these changes. To keep them, add them to the file.',
           ),
-        ],
-  )
+        ]
+  })
 }
 
 /** @param orphans services that are in the stack but not in the file */

@@ -15,7 +15,6 @@ import { maskItems, findSecretValues } from '../revisions/maskVariables.ts'
 import { assertNoLostVariables } from '../revisions/inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
-import { keepPins } from '../storageNode/pinStack.ts'
 import { pinToNodeIds } from '../storageNode/pinToNodeIds.ts'
 import { createDeployPlan, type PlanOptions } from './createDeployPlan.ts'
 import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
@@ -72,15 +71,8 @@ export async function planSource(
   const unpinned = await load(versioned.source)
 
   const isProject = request.rollbackTarget === undefined && readProjectRecord(named.source) !== null
-  const pinned = request.prepareStorage || isProject ? await pinData(planning, versioned.source) : undefined
-  const stored = pinToNodeIds(
-    pinned ??
-      keepPins(
-        { stack: request.stack, source: versioned.source, file: planning.file, live: planning.live },
-        planning.state,
-      ),
-    planning,
-  )
+  const pinned = await pinData(planning, versioned.source, isProject)
+  const stored = pinToNodeIds(pinned, planning)
   const routed = await planRoutes(planning)
   const edited = withRoutes(stored.source, routed.routes)
   const { file, problems } = await load(edited)
@@ -123,7 +115,11 @@ export async function planSource(
     ...planned,
     // Changing the domains of the live revision is not a rollback.
     rollbackTarget: request.domains ? undefined : request.rollbackTarget?.revision,
-    plan: { ...plan, ...(source.code && { code: source.code }), ...(pinned && { storage: pinned.storage }) },
+    plan: {
+      ...plan,
+      ...(source.code && { code: source.code }),
+      ...(pinned.storage && { storage: pinned.storage }),
+    },
     newestRevision: planning.newest,
     renamedObjects: versioned.renamed,
     proxySetup: routed.setup,

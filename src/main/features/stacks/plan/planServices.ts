@@ -59,6 +59,7 @@ export function planServices({
   state,
   record,
   images,
+  hostnames,
   hasCredentials,
   isUnattended = false,
   imagesToRenew = new Set(),
@@ -75,7 +76,7 @@ export function planServices({
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const ids = { secrets: idsOf(live.secrets), configs: idsOf(live.configs) }
   const nodes = [...state.nodes.values()]
-  const facts = { record, state, live, images }
+  const facts = { record, state, live, images, hostnames }
   return requests.services.map(({ key, name, spec: requested }) => {
     const existing = live.services.find((each) => each.name === name) ?? null
     const image = imageOf(requested)

@@ -1,6 +1,8 @@
 // The phases of a plan that read the deployed stack and edit its files, before the two are compared.
 import type {
   FileChoices,
+  PlanFinding,
+  StorageNode,
   StackPlan,
   StackSource,
   StorageChoices,
@@ -30,7 +32,7 @@ import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import type { NodeQuery } from './inspectNodes.ts'
 import type { ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
-import { pinStack } from '../storageNode/pinStack.ts'
+import { keepPins, pinStack } from '../storageNode/pinStack.ts'
 import type { Replacement } from './replacement.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import type { DomainOptions } from '../../../../shared/compose/projectDomains.ts'
@@ -64,6 +66,9 @@ export interface PlanRequest extends DomainOptions {
   readonly renewCredentials?: boolean | undefined
   /** See the contract of `stacks.plan`. */
   readonly prepareStorage?: boolean | undefined
+  readonly pinStorage?: boolean | undefined
+  /** True for an automatic rollback. */
+  readonly skipsFiles?: boolean | undefined
   readonly rebuild?: boolean | undefined
   /** True once the deploy has tried to build and pull its images. */
   readonly isPrepared?: boolean | undefined
@@ -161,13 +166,21 @@ export async function chooseObjectVersions(planning: Planning, source: StackSour
   }
 }
 
-export function pinData(planning: Planning, source: StackSource) {
+/** Adds the storage nodes to the files. The window and projects also pin a running service that gets a volume. */
+export async function pinData(
+  planning: Planning,
+  source: StackSource,
+  isProject: boolean,
+): Promise<{ source: StackSource; findings: PlanFinding[]; storage?: StorageNode[] }> {
   const { engine, state, logins, stacks, request, file, live, imageCache, inspect, signal } = planning
   const { connectionId, stack, storageNodes: choices = {} } = request
-  return pinStack(
+  if (request.pinStorage === false && !isProject) return keepPins({ stack, source, file, live }, state)
+  const isScript = !request.prepareStorage && !isProject
+  const pinned = await pinStack(
     { stack, source, file, live, lastSource: planning.previousSources[0], choices },
     {
       state,
+      isScript,
       prunedStack: request.prune ? stack : undefined,
       readFreeDisk: () => stacks.freeDisk(connectionId, signal),
       inspect,
@@ -181,6 +194,9 @@ export function pinData(planning: Planning, source: StackSource) {
         ),
     },
   )
+  if (!isScript) return pinned
+  const kept = keepPins({ stack, source: pinned.source, file, live }, state)
+  return { source: kept.source, findings: [...pinned.findings, ...kept.findings] }
 }
 
 /**

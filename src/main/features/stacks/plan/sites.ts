@@ -32,6 +32,8 @@ export interface UpdateFacts {
   readonly live: LiveSwarm
   /** By service name. An image that could not be inspected is missing. */
   readonly images?: ReadonlyMap<string, ImageFacts>
+  /** The brokers' host names in earlier revisions, by service name. */
+  readonly hostnames?: Readonly<Record<string, string>> | undefined
 }
 
 const toImage = (spec: ServiceSpec) => ({ image: imageOf(spec), labels: spec.Labels ?? {} })

@@ -1,13 +1,12 @@
-// The default health check, init process and host name of a project's tasks. Changing one restarts the tasks.
+// The default health check and init process of a project's tasks. Changing one restarts the tasks.
 import { createHash } from 'node:crypto'
 import { ignoresStartInterval } from '../../../../shared/model/swarm/node.ts'
 import { STANDARD_PORTS } from '../../../../shared/databases/databasePorts.ts'
-import { hasQueueVolume } from '../../../../shared/databases/rabbitMq.ts'
 import type { ContainerSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { stableStringify, withPath } from '../../../../shared/util/json.ts'
 import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
 import { buildStartupCheck, isStartupCheck } from '../../images/index.ts'
-import { canonicalizeSpec, replicaCount } from '../../services/index.ts'
+import { canonicalizeSpec } from '../../services/index.ts'
 import {
   canRunTwice,
   isAwaitedDatabase,
@@ -104,13 +103,6 @@ function withDatabaseCheck(service: ProjectService, facts: UpdateFacts): Service
     : { StartInterval: STOP_FIRST_PROBE_NS }
   const check = buildStartupCheck([...ports], PORT_LIMIT_S.proxied, POSTGRES_IS_READY)
   return withSettings(service, { ...own, Healthcheck: { ...check, ...interval } }, facts)
-}
-
-/** RabbitMQ stores its queues by host name, and Swarm gives each new task another name. */
-export function withStableHostname(spec: ServiceSpec, key: string): ServiceSpec {
-  return hasQueueVolume(spec) && !containerOf(spec).Hostname && replicaCount(spec) === 1
-    ? withPath(spec, ['TaskTemplate', 'ContainerSpec', 'Hostname'], key)
-    : spec
 }
 
 /** As PID 1, a program without a handler ignores SIGTERM, so each update would wait for SIGKILL. */

@@ -1,6 +1,12 @@
 // Gives a project's services the settings with which a deploy drops no request. They depend on the swarm, so the plan
 // adds them instead of the translation. A service gets them with its next change, and they never cause one.
 import { isDeepStrictEqual } from 'node:util'
+import {
+  hasQueueVolume,
+  hostnameOf,
+  toDefaultHostname,
+  withBrokerHostname,
+} from '../../../../shared/databases/rabbitMq.ts'
 import type { PlanField } from '../../../../shared/model/swarm/stack.ts'
 import { withTaskSwitchOptions } from '../../../../shared/network/traefikOptions.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
@@ -12,7 +18,6 @@ import {
   DEFAULTS_LABEL,
   hasSameRequest,
   keepTaskDefaults,
-  withStableHostname,
   withTaskDefaults,
 } from './taskDefaults.ts'
 
@@ -20,16 +25,27 @@ const POLICY = { Parallelism: 1, Order: 'start-first', Monitor: 5e9, FailureActi
 const UPDATE_CONFIG = { ...POLICY, FailureAction: 'rollback' }
 export const TASK_DEFAULT_FIELD = /^(?:healthcheck\.|init$)/
 
-export function withUpdateDefaults(service: ProjectService, facts: UpdateFacts): ServiceSpec {
-  if (!facts.record) return service.spec
+/** RabbitMQ keeps its host name in any stack. A broker without one gets it when it next restarts. */
+export function withUpdateDefaults(requested: ProjectService, facts: UpdateFacts): ServiceSpec {
+  const { key, name, live } = requested
+  const service = { ...requested, spec: withBrokerHostname(requested.spec, hostnameOf(live?.spec)) }
+  const spec = facts.record ? withProjectDefaults(service, facts) : service.spec
+  if (!hasQueueVolume(spec)) return spec
+  const names = networkNames(facts.live.networks)
+  if (live && !restartsTasks(canonicalizeSpec(live.spec, names), canonicalizeSpec(spec, names))) return spec
+  const task = [...facts.state.tasks.values()].find(
+    (each) => each.serviceId === live?.id && each.phase === 'running',
+  )
+  const running = task?.containerId ? toDefaultHostname(task.containerId) : undefined
+  return withBrokerHostname(spec, running ?? facts.hostnames?.[name] ?? key)
+}
+
+function withProjectDefaults(service: ProjectService, facts: UpdateFacts): ServiceSpec {
   const canonical = (spec: ServiceSpec) => canonicalizeSpec(spec, networkNames(facts.live.networks))
   const current = canonical(service.live?.spec ?? {})
   const kept = keepTaskDefaults(service, facts)
-  const running = [kept, withStableHostname(kept, service.key), withTaskSwitchOptions(kept)].find(
-    (each) => !restartsTasks(current, canonical(each)),
-  )
-  const spec =
-    running ?? withTaskSwitchOptions(withStableHostname(withTaskDefaults(service, facts), service.key))
+  const running = [kept, withTaskSwitchOptions(kept)].find((each) => !restartsTasks(current, canonical(each)))
+  const spec = running ?? withTaskSwitchOptions(withTaskDefaults(service, facts))
   if (spec.UpdateConfig || needsMountsAlone(service, facts)) return spec
   const startFirst = { ...spec, UpdateConfig: UPDATE_CONFIG, RollbackConfig: spec.RollbackConfig ?? POLICY }
   const unchanged = [spec, startFirst].find((each) => isDeepStrictEqual(canonical(each), current))

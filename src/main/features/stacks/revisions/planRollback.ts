@@ -26,6 +26,7 @@ export interface PlanRevisionOptions extends DomainOptions {
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
   /** If nobody reviews the plan, rotated secrets stay in use. */
   readonly unreviewed?: boolean | undefined
+  readonly isAutomatic?: boolean | undefined
   readonly fileChoices?: FileChoices | undefined
   readonly connection?: PlanRequest['connection']
 }
@@ -71,6 +72,7 @@ export async function planRevision(
     prune,
     resolveImage,
     unreviewed,
+    isAutomatic,
     domains,
     email,
     fileChoices,
@@ -109,6 +111,7 @@ export async function planRevision(
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
         secretBaseline: unreviewed ? { isRollback: true } : undefined,
         rollbackTarget: targetRevision,
+        skipsFiles: isAutomatic,
         domains,
         email,
         fileChoices,

@@ -37,6 +37,8 @@ export const revisionDocument = z.object({
   digests: z.record(z.string(), z.record(z.string(), z.string())),
   /** Each service's deployed image, with its digest. Empty in revisions from older releases. */
   images: z.record(z.string(), z.string()).default({}),
+  /** The host name of each RabbitMQ service, which it needs again after a removal. */
+  hostnames: z.record(z.string(), z.string()).optional(),
   created: z.number().int(),
   updated: z.number().int(),
   removed: z.number().int(),

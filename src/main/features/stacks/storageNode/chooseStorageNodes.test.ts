@@ -19,6 +19,9 @@ interface Scenario {
   /** Applies to every host path on a node. */
   readonly path?: Record<string, Partial<HostPathInfo>>
   readonly choices?: StorageChoices
+  readonly isScript?: boolean
+  /** A ready node that cannot be inspected. */
+  readonly unchecked?: string
 }
 
 function load(services: Services = {}) {
@@ -43,7 +46,11 @@ function choose({ services = { a }, volume = {}, path = {}, choices = {}, ...sce
     nodeOf(`n${index + 1}`, { id: `n${index + 1}`, role: 'worker', ...each }),
   )
   const perNode = <T>(read: (id: string) => T) =>
-    new Map(nodes.filter(({ state }) => state === 'ready').map(({ id }) => [id, read(id)]))
+    new Map(
+      nodes
+        .filter(({ id, state }) => state === 'ready' && id !== scenario.unchecked)
+        .map(({ id }) => [id, read(id)]),
+    )
   const [running, removed] = [load(scenario.running), load(scenario.removed)]
   const live = running.map(({ name, spec }) =>
     serviceOf(name, {
@@ -64,6 +71,7 @@ function choose({ services = { a }, volume = {}, path = {}, choices = {}, ...sce
   expect(planned).not.toEqual([])
   return chooseStorageNodes(planned, choices, {
     state: { nodes: byId(nodes), services: byId(live), tasks: byId(tasks) },
+    isScript: scenario.isScript,
     readFreeDisk: async () => new Map([['n3', 1e11]]),
     lookUpImages: async () =>
       new Map([
@@ -193,4 +201,20 @@ it.each<[string, Scenario, string, RegExp?]>([
 it('names a node that could not be checked', async () => {
   const { storage } = await choose({ n2: { state: 'down' } })
   expect(storage[0]?.description).toBe('Stores s_db. Could not check n2 for existing data.')
+})
+
+it.each<[string, Scenario, string[]]>([
+  ['a new service', {}, ['n3']],
+  ['a node that has the data', { volume: { n1: {} }, unchecked: 'n2' }, ['n1']],
+  ['no node while another may have the data', { unchecked: 'n2' }, []],
+  ['no node for a missing host folder', { services: { a: folder } }, []],
+  [
+    'the node that has the host folder',
+    { services: { a: folder }, path: { n2: { kind: 'folder' } } },
+    ['n2'],
+  ],
+  ['no node for a running service', { running: { a: {} } }, []],
+])('a script pins to %s', async (_, scenario, nodes) => {
+  const { pins } = await choose({ ...scenario, isScript: true })
+  expect([...pins.values()]).toEqual(nodes.map((node) => `node.hostname==${node}`))
 })

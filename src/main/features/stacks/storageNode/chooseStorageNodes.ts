@@ -1,5 +1,6 @@
 // Chooses the storage nodes for a stack's plan and for the service form.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { essentialLocalData } from '../../../../shared/model/swarm/service.ts'
 import type { PlanFinding, StorageChoices, StorageNode } from '../../../../shared/model/swarm/stack.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
@@ -7,7 +8,7 @@ import { isPinned } from '../../../../shared/swarm/dataPin.ts'
 import { hasRoom, hostPortsOf, loadsOf } from '../../../../shared/swarm/placement.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import { constraintFor, summarizeSpec, toPlaceable } from '../../services/index.ts'
+import { constraintFor, replicaCount, summarizeSpec, toPlaceable } from '../../services/index.ts'
 import type { NodeInspection, NodeQuery } from '../plan/inspectNodes.ts'
 import { findLocalMounts } from './dataMounts.ts'
 import { rankNodes, type NodeFacts, type RankedNode } from './rankNodes.ts'
@@ -24,6 +25,8 @@ export interface StorageDeps {
   readonly readFreeDisk: () => Promise<NodeFacts['freeDisk']>
   /** A stack whose other services the deploy removes, which frees their ports and resources. */
   readonly prunedStack?: string | undefined
+  /** Nobody reviews a script's choice, so it pins only new services, and only if it knows where their data is. */
+  readonly isScript?: boolean | undefined
   readonly inspect: (query: NodeQuery) => Promise<NodeInspection>
   readonly lookUpImages: (images: readonly string[]) => Promise<NodeFacts['images']>
 }
@@ -42,7 +45,11 @@ export async function chooseStorageNodes(
 ): Promise<StoragePlan> {
   const { state } = deps
   const result: StoragePlan = { storage: [], pins: new Map(), findings: [] }
-  const open = findStorageGroups(planned, state).flatMap(({ services }) => services)
+  const findGroups = (found?: NodeInspection): StorageGroup[] => {
+    const groups = findStorageGroups(planned, state, found)
+    return deps.isScript ? groups.flatMap(toScriptGroup) : groups
+  }
+  const open = findGroups().flatMap(({ services }) => services)
   if (open.length === 0) return result
   const [facts, freeDisk] = await Promise.all([readFacts(open, deps), deps.readFreeDisk()])
   const others = [...state.services].filter(([, { name, stack }]) =>
@@ -51,7 +58,7 @@ export async function chooseStorageNodes(
       : stack !== deps.prunedStack,
   )
   const loads = loadsOf(state.tasks.values(), new Map(others))
-  for (const group of findStorageGroups(planned, state, facts.found)) {
+  for (const group of findGroups(facts.found)) {
     const names = group.services.map(({ name }) => name)
     const ranked = rankNodes(group, { ...facts, freeDisk, loads })
     const options = ranked.filter((each) => each.isSuitable && (each.hasData || isAvailable(each.node)))
@@ -68,8 +75,8 @@ export async function chooseStorageNodes(
       continue
     }
     const choice = Object.entries(choices).find(([name]) => names.includes(name))?.[1]
-    const chosen =
-      choice === null ? undefined : (options.find(({ node }) => node.id === choice) ?? options[0])
+    const isOpen = choice === null || (deps.isScript && !isCertain(group, options))
+    const chosen = isOpen ? undefined : (options.find(({ node }) => node.id === choice) ?? options[0])
     result.storage.push({
       services: names,
       node: chosen?.node.id ?? null,
@@ -84,6 +91,20 @@ export async function chooseStorageNodes(
   }
   return result
 }
+
+function toScriptGroup(group: StorageGroup): StorageGroup | [] {
+  const services = group.services.filter(({ before }) => before === undefined)
+  const needsPin = services.some(
+    ({ spec }) => replicaCount(spec) === 1 && essentialLocalData(summarizeSpec(spec)).length > 0,
+  )
+  return needsPin ? { ...group, services } : []
+}
+
+/** A script creates no host folder, so its user may still create one on any node. */
+const isCertain = ({ data }: StorageGroup, [best, ...others]: readonly RankedNode[]): boolean =>
+  best !== undefined &&
+  (best.hasData || ![best, ...others].some(({ isUnchecked }) => isUnchecked)) &&
+  !data.some(({ location }, index) => isHostPath(location) && best.copies[index] === 'missing')
 
 const isAvailable = ({ state, availability }: SwarmNode): boolean =>
   state === 'ready' && availability === 'active'

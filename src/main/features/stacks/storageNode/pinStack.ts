@@ -59,14 +59,16 @@ export async function pinStack(
     pins.has(name) ? [[key, pins.get(name) ?? ''] as const] : [],
   )
   const pinned = byKey.length === 0 ? request.source : addConstraints(request.source, new Map(byKey))
-  if (pinned !== null) return { source: pinned, storage, findings }
-  // Find out which service is the obstacle.
-  let { source } = request
+  let source = pinned ?? request.source
   for (const { key, name } of services) {
     const pin = pins.get(name)
-    const edited = pin === undefined ? source : addConstraint(source, key, pin)
-    if (edited !== null) source = edited
-    else
+    if (pin === undefined) continue
+    // If the files could not take all pins, find out which service is the obstacle.
+    const edited = pinned ?? addConstraint(source, key, pin)
+    source = edited ?? source
+    if (edited !== null && deps.isScript) findings.push(describeAddedPin(name, pin))
+    // A script gets the plan's warning about an unpinned service instead.
+    if (edited === null && !deps.isScript)
       findings.push({
         ...storageWarning(
           name,
@@ -79,7 +81,17 @@ export async function pinStack(
   return { source, storage, findings }
 }
 
-/** Adds each running service's pin to files that lack it, such as a pipeline's. Never pins a new service. */
+const describeAddedPin = (name: string, pin: string): PlanFinding => ({
+  ...storageWarning(
+    name,
+    `${name} gets the constraint ${pin}, so that it stays with its data.`,
+    'Add the constraint to the file, under deploy.placement.constraints.',
+  ),
+  severity: 'note',
+  code: 'plan.pinAdded',
+})
+
+/** Adds each running service's pin to files that lack it, such as a pipeline's. */
 export function keepPins(
   { stack, source, file, live }: Pick<PinRequest, 'stack' | 'source' | 'file' | 'live'>,
   state: StorageState,

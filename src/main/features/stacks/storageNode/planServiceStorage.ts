@@ -1,4 +1,4 @@
-// Chooses the storage node for the service form.
+// Chooses the storage node for a single service.
 import type { ServiceStorage, ServiceStorageInput } from '../../../../shared/contract/stacks.ts'
 import type { ServiceChange } from '../../../../shared/services/serviceChange.ts'
 import { withSetting } from '../../../../shared/services/serviceSettings.ts'
@@ -7,13 +7,13 @@ import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { draftToSpec, loadSpecNames } from '../../services/index.ts'
 import { lookUpImages } from '../plan/lookUpImages.ts'
-import { chooseStorageNodes } from './chooseStorageNodes.ts'
+import { chooseStorageNodes, type StorageDeps } from './chooseStorageNodes.ts'
 import { constraintsOf } from './storageGroups.ts'
 import type { PlanContext } from '../plan/planningPhases.ts'
 
 export async function planServiceStorage(
   { engine, state, logins, stacks }: PlanContext,
-  { connectionId, form, node }: ServiceStorageInput,
+  { connectionId, form, node, isScript }: ServiceStorageInput & Pick<StorageDeps, 'isScript'>,
   signal: AbortSignal,
 ): Promise<ServiceStorage> {
   const base =
@@ -32,6 +32,7 @@ export async function planServiceStorage(
     node === undefined ? {} : { [name]: node },
     {
       state,
+      isScript,
       readFreeDisk: () => stacks.freeDisk(connectionId, signal),
       inspect: (query) => stacks.nodes(connectionId, '', query, signal),
       lookUpImages: (images) => lookUpImages(engine, images, logins, signal),

@@ -3,7 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { truncationMarker, type LogItem } from '../../../../shared/model/containers/logLine.ts'
 import { parseServiceBody, serviceBody } from '../serviceBody.ts'
 import { atField, operationQuery, operationResult, runAction } from '../runActionAndWait.ts'
-import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
+import { connectionQuery, parseInput, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
@@ -13,9 +13,11 @@ export const create: Handler = {
   status: 201,
   result: operationResult,
   async run(request) {
-    const draft = parseServiceBody(request.body)
+    const { pinStorage: given, ...body } = request.body
+    const draft = parseServiceBody(body)
+    const { pinStorage } = parseInput(serviceBody.pick({ pinStorage: true }), { pinStorage: given })
     try {
-      return data(await runAction(request, { kind: 'service.create', draft }))
+      return data(await runAction(request, { kind: 'service.create', draft, pinStorage }))
     } catch (error) {
       throw toRestError(error)
     }

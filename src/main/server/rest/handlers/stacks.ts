@@ -2,7 +2,7 @@
 import { homedir } from 'node:os'
 import { z } from 'zod'
 import { KEEP_ENV_CHOICE } from '../../../../shared/compose/projectRecord.ts'
-import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describeAction.ts'
+import { acceptDataLoss, acceptOutage, pinStorage } from '../../../../shared/actions/describeAction.ts'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
@@ -67,6 +67,7 @@ const deployBody = z.object({
   project: z.union([z.boolean(), z.object({ choices: adaptChoices })]).optional(),
   prune: z.boolean().default(false),
   resolveImage: resolveImage.default('always'),
+  pinStorage,
   dryRun: z.boolean().default(false),
   acceptDataLoss,
   acceptOutage,
@@ -108,6 +109,7 @@ export const deploy: Handler = {
         prune,
         resolveImage: resolve,
         pull: request.body['resolveImage'] === 'always',
+        pinStorage: input.pinStorage,
         keepRotatedSecrets: true,
         adopt: true,
         unreviewed: !input.dryRun,

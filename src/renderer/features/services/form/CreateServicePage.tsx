@@ -36,6 +36,9 @@ import { useSpecReferences } from './useSpecReferences.ts'
 import { useSendWithStorage, useStorageNode } from './useStorageNode.tsx'
 import classes from './ServiceForm.module.css'
 
+/** The form adds the storage node itself, unless the user chooses any node. */
+const CREATE = { kind: 'service.create', pinStorage: false } as const
+
 export function CreateServicePage() {
   const { connection, networks, nodes, services, live } = useCluster()
   const client = useClient()
@@ -86,7 +89,7 @@ export function CreateServicePage() {
     queryFn: ({ signal }) => {
       if (debouncedDraft === null) throw new Error('Nothing to preview.')
       return client.actions.preview(
-        { connectionId: connection.id, action: { kind: 'service.create', draft: debouncedDraft } },
+        { connectionId: connection.id, action: { ...CREATE, draft: debouncedDraft } },
         { signal },
       )
     },
@@ -127,7 +130,7 @@ export function CreateServicePage() {
   const isFailing = consent.risks.length > 0 || consequences.some(({ tone }) => tone === 'bad')
   const send = useSendWithStorage(storage, () => {
     if (draft !== null && disabledReason === null)
-      create.mutate({ action: consent.apply({ kind: 'service.create', draft }), name: draft.name })
+      create.mutate({ action: consent.apply({ ...CREATE, draft }), name: draft.name })
   })
   const submit = form.onSubmit(
     () => {

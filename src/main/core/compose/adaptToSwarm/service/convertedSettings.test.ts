@@ -2,13 +2,21 @@
 import { expect, it } from 'vitest'
 import type { StackSource } from '../../../../../shared/model/swarm/stack.ts'
 import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
+import { loadStack } from '../../loadStack.ts'
 import { adaptStack } from '../adaptStack.ts'
 
 const ANONYMOUS = '0123456789'.repeat(7).slice(0, 64)
 
-function convert(text: string, image = 'redis:7', replicas = 1) {
-  const mounts = [{ source: ANONYMOUS, target: '/data' }]
-  const container = { name: 'app', image, exactImage: image, mounts, hasFinished: false }
+function convert(text: string, image = 'redis:7', replicas = 1, target = '/data') {
+  const mounts = [{ source: ANONYMOUS, target }]
+  const container = {
+    name: 'app',
+    hostname: '012345678901',
+    image,
+    exactImage: image,
+    mounts,
+    hasFinished: false,
+  }
   const conversion = {
     nodeId: 'a',
     name: 'home',
@@ -83,3 +91,21 @@ it('keeps the short hostname as an alias, and as the hostname of a service that 
   expect(dataOf(convert(text)).services.app.networks.default.aliases).toEqual(['mail'])
   expect(dataOf(up(text, adapt(redis('hostname: mail')).source)).services.app.hostname).toBe('mail')
 })
+
+it.each([
+  ['', 1, '/var/lib/rabbitmq', '012345678901'],
+  ['hostname: mq', 1, '/var/lib/rabbitmq', 'mq'],
+  ['', 2, '/var/lib/rabbitmq', undefined],
+  ['', 1, '/data', undefined],
+])(
+  'with %j, %i containers and a volume at %s, the host name is %s',
+  (settings, replicas, target, hostname) => {
+    const { source } = convert(
+      `services: { app: { image: rabbitmq, ${settings} } }`,
+      'rabbitmq',
+      replicas,
+      target,
+    )
+    expect(loadStack(source).file?.services.map((each) => each.hostname)).toEqual([hostname])
+  },
+)

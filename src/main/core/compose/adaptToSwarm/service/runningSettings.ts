@@ -1,10 +1,12 @@
 // In a conversion, takes settings from the containers, because the files may have changed since they started.
+import { QUEUE_FOLDER } from '../../../../../shared/databases/rabbitMq.ts'
 import { joinNames } from '../../../../../shared/text/strings.ts'
 import {
   ensureMap,
   mapIn,
   plainOf,
   plainScalar,
+  quoted,
   setKey,
   textIn,
   textsOf,
@@ -25,6 +27,20 @@ export function keepRunningSettings(context: RuleContext): void {
   keepVariables(context)
   keepTraefikPort(context)
   keepReplicas(context)
+  keepBrokerHostname(context)
+}
+
+function keepBrokerHostname(context: RuleContext): void {
+  const [container, replica] = containersOf(context)
+  if (!container?.hostname || replica || textIn(context.node, 'hostname') !== null) return
+  if (!container.mounts.some(({ target }) => QUEUE_FOLDER.test(target))) return
+  const { on } = context.propose({
+    key: 'hostname',
+    effect: 'changed',
+    title: `The service keeps the host name ${container.hostname}`,
+    reason: 'RabbitMQ stores its queues and users under its host name.',
+  })
+  if (on) setKey(context.node, 'hostname', quoted(container.hostname))
 }
 
 function keepVariables(context: RuleContext): void {
