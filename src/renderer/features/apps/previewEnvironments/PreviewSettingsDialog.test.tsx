@@ -16,9 +16,10 @@ const record = toAppRecordLabel({
   versions: [{ image: 'shop:a', commit: 'a'.repeat(12), at: '2026-01-01T10:00:00.000Z' }],
 })
 
-it('keeps the preview settings that a colleague changed while the form was open', async () => {
+/** Changes MODE and the pull requests, after a colleague has changed the settings. */
+async function edit(MODE: string) {
   const opened = { ...readPreviewSettings({}), env: { MODE: 'test', OLD: 'yes' } }
-  const current = { ...opened, branches: ['feature/*'], env: { MODE: 'test', NEW: 'yes' } }
+  const current = { ...opened, branches: ['feature/*'], env: { MODE, NEW: 'yes' } }
   const labels = { ...record, ...previewSettingsLabel(opened) }
   const view = renderCluster(
     <Routes>
@@ -36,7 +37,18 @@ it('keeps the preview settings that a colleague changed while the form was open'
   await userEvent.click(await screen.findByRole('button', { name: 'Preview settings' }))
   await userEvent.click(await screen.findByRole('checkbox', { name: /open pull requests/ }))
   await userEvent.type(screen.getByDisplayValue('test'), 's')
-  const findConfirm = () => screen.getByRole('button', { name: 'Change preview settings' })
+  return view
+}
+const findConfirm = () => screen.getByRole('button', { name: 'Change preview settings' })
+
+it('does not overwrite a variable that a colleague has changed', async () => {
+  await edit('theirs')
+  expect(await screen.findByText(/MODE changed in the meantime/)).toBeInTheDocument()
+  expect(findConfirm()).toBeDisabled()
+})
+
+it('keeps the preview settings that a colleague changed while the form was open', async () => {
+  const view = await edit('test')
   await waitFor(() => expect(findConfirm()).toBeEnabled())
   await userEvent.click(findConfirm())
   await waitFor(() =>

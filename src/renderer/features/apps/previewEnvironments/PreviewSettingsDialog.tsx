@@ -19,7 +19,7 @@ import { validateAction } from '../../actions/validateAction.ts'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './Previews.module.css'
 import { ValueInput } from '../../../ui/form/ValueInput.tsx'
-import { mergeFields } from '../../../../shared/util/mergeEdits.ts'
+import { findConflict, mergeFields } from '../../../../shared/util/mergeEdits.ts'
 import { serviceSpecRecord } from '../../../api/serviceSpecSchema.ts'
 
 interface PreviewSettingsProps {
@@ -67,7 +67,11 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
         toSettings(edited),
       ]
       const env = mergeFields(current.env, from.env, to.env)
-      return validateAction({ kind: 'app.previews', app: app.name, ...mergeFields(current, from, to), env })
+      const name = findConflict(current.env, from.env, to.env)
+      return validateAction(
+        { kind: 'app.previews', app: app.name, ...mergeFields(current, from, to), env },
+        { conflict: name && `${name} changed in the meantime. To see its value, open this dialog again.` },
+      )
     },
   })
   const { values, errors } = form
@@ -119,7 +123,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       <Input.Wrapper
         label="Overrides"
         description="These values override the app’s variables. Use {name}, {domain} or {branch} to insert the preview’s name, domain or branch."
-        error={errors['env'] && 'Names cannot contain spaces or =.'}
+        error={errors['conflict'] ?? (errors['env'] && 'Names cannot contain spaces or =.')}
       >
         <KeyValueEditor
           noun="variable"
