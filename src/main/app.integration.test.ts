@@ -231,7 +231,7 @@ test('the values of variables are not written to the audit log', async () => {
   )
   expect(run.commands[0]).toContain('TOKEN=hunter2')
   const [entry] = await app.handlers.actions.audit({ connectionId, limit: 1 }, context)
-  expect(entry?.command).toContain("--env 'TOKEN=…'")
+  expect(entry?.command).toContain("--env 'TOKEN=••••••'")
   expect(JSON.stringify(entry) + logged.join()).not.toContain('hunter2')
 })
 

@@ -63,6 +63,7 @@ export async function connectOperator(lab: FreshLab, nodes: readonly string[]): 
   const deploy: Operator['deploy'] = async (stack, image) => {
     const file = { path: 'stack.yml', text: formatStackFile(stack, image), encoding: 'utf8' } as const
     const plan = await clientOf(deck).stacks.plan({
+      pinStorage: false,
       connectionId: deck.connectionId,
       stack,
       prune: false,

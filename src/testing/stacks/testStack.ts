@@ -22,7 +22,10 @@ export function testStack({ handlers, context }: TestApp, connectionId: string, 
     throw new Error('The stream of operations ended.')
   }
   const plan = (source: StackSourceInput, resolveImage: StackPlan['resolveImage'] = 'always') =>
-    stacks.plan({ ...ofStack, source: stackSource.parse(source), prune: false, resolveImage }, context)
+    stacks.plan(
+      { ...ofStack, source: stackSource.parse(source), prune: false, resolveImage, pinStorage: false },
+      context,
+    )
   const revisions = () => stacks.revisions(ofStack, context)
   const saved = async () => {
     const [newest] = await revisions()

@@ -39,6 +39,7 @@ volumes:
   const source = toSource(text)
   const { connectionId } = lab
   const plan = await clientOf(lab).stacks.plan({
+    pinStorage: false,
     connectionId,
     stack,
     prune: false,

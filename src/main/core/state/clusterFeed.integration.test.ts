@@ -134,7 +134,12 @@ describe('the cluster feed', () => {
     const serve = (down: string | null): void => {
       const all = [lost, ...others, 'fourth'].map((ID, at) => {
         const node = nodes[at % nodes.length]
-        return { ...node, ID, Status: { ...node?.Status, State: ID === down ? 'down' : 'ready' } }
+        return {
+          ...node,
+          ID,
+          Description: { ...node?.Description, Hostname: ID },
+          Status: { ...node?.Status, State: ID === down ? 'down' : 'ready' },
+        }
       })
       fake.stub('/nodes', { body: all })
     }

@@ -57,6 +57,7 @@ beforeAll(async () => {
     stack: 'notes',
     prune: false,
     resolveImage: 'never',
+    pinStorage: false,
     source: { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] },
   })
   await runToSuccess(demo, { kind: 'stack.deploy', stack: 'notes', plan: plan.id })

@@ -134,15 +134,15 @@ async function findProjectServices(
     unread.map(({ id }) => id),
     facts,
   )
-  return [
-    ...changes,
-    ...others.map((each) => ({ ...toSpecChange(each), restarts: removedIds.has(each.ID) })),
-  ].map((each) => ({
-    ...each,
-    leftOut: [],
-    leftOutBefore: leftOut.get(each.name) ?? [],
-    isOutsideProject: !leftOut.has(each.name),
-  }))
+  return [...changes, ...others.map((each) => ({ ...toSpecChange(each), restarts: removedIds.has(each.ID) }))]
+    // A running server's files cannot be copied safely, so `checkDatabaseMount` advises a backup instead.
+    .filter(({ name, before }) => leftOut.has(name) || databaseStorage(before) === null)
+    .map((each) => ({
+      ...each,
+      leftOut: [],
+      leftOutBefore: leftOut.get(each.name) ?? [],
+      isOutsideProject: !leftOut.has(each.name),
+    }))
 }
 
 /** Omits anonymous volumes, which do not outlast their task. */

@@ -70,8 +70,11 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
     spec !== null &&
     (hasKnownLayout(baseImageOf(summarizeSpec(spec).image, spec.Labels)) ||
       readMounts(spec).every(({ readOnly }) => readOnly))
-  // If the data folder gets a mount, `checkContainerFiles` has its files copied, or refuses the change.
-  const isHandled = current?.kind !== 'redis' && listNewMounts(service).includes(current?.mountAt ?? '')
+  // If a deploy gives the data folder a mount, `checkContainerFiles` has its files copied, or refuses the deploy.
+  const isHandled =
+    current?.kind !== 'redis' &&
+    facts.projectServices.some(({ id }) => id === service.id) &&
+    listNewMounts(service).includes(current?.mountAt ?? '')
   if (
     isSpecChange(service) &&
     current &&

@@ -8,13 +8,14 @@ import { BEFORE_LABEL, RUN_ONCE_LABEL } from '../../../shared/model/swarm/servic
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { listMarked } from '../../../shared/storage/classifyMount.ts'
 import { keepFolderChoiceId } from '../../../shared/storage/dataFolders.ts'
+import { isPinned } from '../../../shared/swarm/dataPin.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
 import { nameFromPath } from '../../core/compose/adaptToSwarm/generatedNames.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import { constraintFor, mountsOf } from '../services/index.ts'
+import { constraintFor, mountsOf, summarizeSpec } from '../services/index.ts'
 import type { Facts } from './check.ts'
 import { mountAt } from './dataRisk.ts'
 
@@ -74,7 +75,7 @@ export function adviseOnFiles(
       )
     if (projectServices.some((each) => each.id === id && !each.isOutsideProject))
       return toAdvice(
-        `To copy the files into a named volume, keep ${formatList(folders)}.`,
+        `Keep ${formatList(folders)}, or mount a named volume there. The deploy then copies the files.`,
         folders.map((path) => ({
           kind: 'choice',
           id: keepFolderChoiceId(key, path),
@@ -84,8 +85,15 @@ export function adviseOnFiles(
       )
     const lines = (format: (folder: string) => string) =>
       formatList(folders.map((each) => `“${format(each)}”`))
+    const additions = [
+      `${lines((each) => `- ${toVolume(each)}:${each}`)} under the service’s volumes`,
+      `${lines((each) => `${toVolume(each)}:`)} under the top-level volumes`,
+      ...(isPinned(summarizeSpec(after).constraints, nodes)
+        ? []
+        : [`“- ${pin}” under deploy.placement.constraints`]),
+    ]
     return toAdvice(
-      `To keep the files, add ${lines((each) => `- ${toVolume(each)}:${each}`)} under the service’s volumes, ${lines((each) => `${toVolume(each)}:`)} under the top-level volumes, and “- ${pin}” under deploy.placement.constraints. Swarmdeck’s next deploy then copies them.`,
+      `To keep the files, add ${formatList(additions)}. Swarmdeck’s next deploy then copies them.`,
       [],
     )
   }

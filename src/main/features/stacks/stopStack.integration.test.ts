@@ -36,6 +36,7 @@ const plan = () =>
     stack,
     prune: false,
     resolveImage: 'never',
+    pinStorage: false,
     source: { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] },
   })
 const read = async (name: string) =>

@@ -1,13 +1,18 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { errorResponse, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { stub } from '../../../../testing/stub.ts'
 import { createContainerFileSteps } from './containerFileSteps.ts'
 
-test('copies a container’s files only after its task has stopped, because it may still write', async () => {
+/** Returns what the step did until its first request to a node failed. */
+async function runCopy(isReachable: boolean) {
   const events: string[] = []
   const Spec = { Name: 'web', Mode: { Replicated: { Replicas: 1 } }, TaskTemplate: {} }
   let pollsSinceUpdate = 0
   const fake = await fakeEngine(({ method, path }) => {
+    if (path.startsWith('/containers/')) {
+      events.push('copy')
+      return errorResponse(500, 'The copy has started.')
+    }
     if (method === 'POST') events.push('update')
     if (path !== '/tasks') return { body: { ID: 'id', Version: { Index: 1 }, Spec } }
     // The task is still running at the first poll after the update.
@@ -23,10 +28,8 @@ test('copies a container’s files only after its task has stopped, because it m
     stub({
       pending: { projectServices: [{ id: 'id', name: 'web', before: Spec, after: Spec, copies }] },
       tools: {
-        nodeHost: async () => {
-          events.push('copy')
-          throw new Error('The copy has started.')
-        },
+        nodeHost: async () =>
+          isReachable ? { engine: async () => fake.engine } : Promise.reject(new Error('No route.')),
       },
     }),
   )
@@ -35,6 +38,14 @@ test('copies a container’s files only after its task has stopped, because it m
   const runToEnd = async () => {
     while ((await progress.next()).done !== true);
   }
-  await expect(runToEnd()).rejects.toThrow('The copy has started.')
-  expect(events).toEqual(['update', 'stop', 'copy'])
+  await expect(runToEnd()).rejects.toThrow(isReachable ? 'The copy has started.' : 'No route.')
+  return events
+}
+
+test('copies a container’s files only after its task has stopped, because it may still write', async () => {
+  expect(await runCopy(true)).toEqual(['update', 'stop', 'copy'])
+})
+
+test('does not stop a task if a node of the copy is unreachable', async () => {
+  expect(await runCopy(false)).toEqual([])
 })

@@ -46,7 +46,7 @@ it('saves the pin in the file, and keeps it if the original is pasted again', as
   expect([...again.findings, ...again.items.filter(({ verb }) => verb !== 'leave')]).toEqual([])
 })
 
-it('only warns a script', async () => {
+it('only warns a script that turns pins off', async () => {
   const plan = await testStack(app, connectionId, 'script').plan(toSource(file))
   expect([plan.storage, plan.findings]).toMatchObject([undefined, [{ code: 'plan.dataStays' }]])
 })

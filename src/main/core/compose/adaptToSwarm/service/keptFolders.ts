@@ -1,6 +1,6 @@
 // Compose passes an anonymous volume on to the next container, but Swarm does not. A new database, and any path that
 // the user keeps, therefore gets a named volume.
-import { isMap, YAMLMap } from 'yaml'
+import { isMap, type YAMLMap } from 'yaml'
 import { runsServer, splitWords } from '../../../../../shared/databases/databaseCommand.ts'
 import { databaseStorage, hasKnownLayout } from '../../../../../shared/databases/databaseStorage.ts'
 import { isMarked } from '../../../../../shared/storage/classifyMount.ts'
@@ -9,6 +9,7 @@ import {
   ensureMap,
   list,
   mapIn,
+  mapping,
   plainOf,
   quoted,
   seqIn,
@@ -50,7 +51,7 @@ export function keepFolders(context: RuleContext): void {
     })
     if (!on) continue
     const key = uniqueName(stack.root, 'volumes', `${service}_${nameFromPath(target)}`)
-    setKey(ensureMap(stack.root, 'volumes'), key, new YAMLMap())
+    setKey(ensureMap(stack.root, 'volumes'), key, mapping({ driver: quoted('local') }))
     const mounts = seqIn(node, 'volumes') ?? list([])
     mounts.items = [
       ...mounts.items.filter((item) => item !== replaced?.item),
