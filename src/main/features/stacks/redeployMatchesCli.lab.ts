@@ -151,6 +151,7 @@ describe.skipIf(!hasLab)('redeploying a changed file, on the lab', { timeout: 42
         stack,
         prune: true,
         resolveImage: 'always',
+        pinStorage: false,
         source: {
           files: [
             { path: 'stack.yml', text, encoding: 'utf8' },

@@ -95,6 +95,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
         stack,
         prune: false,
         resolveImage: 'always',
+        pinStorage: false,
         ...input,
         source: withDefaults(source(text, files)),
       },
