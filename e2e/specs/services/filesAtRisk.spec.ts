@@ -44,14 +44,15 @@ test(
         `services:
   web:
     image: ${IMAGE}
-    container_name: album
     restart: always
     stop_grace_period: 0s
     environment: { VERSION: '${version}' }
     volumes: [/uploads]
-    deploy: { placement: { constraints: [node.hostname==node1] } }
 `,
       )
+    // The files are read on node1.
+    for (const node of ['node2', 'node3'])
+      await swarm.exec('node1', 'docker', 'node', 'update', '--availability=pause', node)
     write(1)
     const screen = await cluster.open('deploy')
     const stack = new StackScreen(screen)

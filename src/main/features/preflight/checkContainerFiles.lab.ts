@@ -86,7 +86,7 @@ describe.skipIf(!canStartLab)('files in a project’s container', { timeout: 400
     expect(await run('down')).toEqual(refused(/--choose.*--yes/s))
     expect(await run('rollback')).toEqual(refused(/--choose/))
     expect((await run('ps')).text).toMatch(
-      /Warning: notes_web has files outside a volume.*--choose \S+ to copy them into a volume\.(?! Or)/s,
+      /Warning: notes_web has files outside a volume.*--choose \S+=keep:/s,
     )
     expect(await run('status notes')).toEqual(refused(/files outside a volume/))
     const key = readFileSync(`${lab.folder}/node1/host_key.pub`, 'utf8').split(' ', 2).join(' ')

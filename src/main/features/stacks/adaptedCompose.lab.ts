@@ -57,7 +57,9 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
       prepareStorage: true,
     } as const
     const plan = await stacks.plan(request, lab.context)
-    expect(plan.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
+    expect(
+      plan.findings.filter(({ severity, code }) => severity !== 'note' && code !== 'plan.noVirtualIp'),
+    ).toEqual([])
     const ended = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: plan.id })
     expect(ended.state, formatOperation(ended)).toBe('converged')
     const nodes = dockerOn(

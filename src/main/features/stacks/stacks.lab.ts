@@ -129,7 +129,9 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   it('deploys according to the plan, and a second deploy changes nothing', { tags: 'core' }, async () => {
     const input = stackFile({ port: 18080 })
     const first = await plan(input)
-    expect(first.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
+    // The lab's kernel may lack IPVS.
+    const problems = first.findings.filter(({ code }) => code !== 'plan.noVirtualIp')
+    expect(problems.filter(({ severity }) => severity !== 'note')).toEqual([])
     expect(verbs(first)).toEqual({
       'network labst_front': 'create',
       'secret labst_key': 'create',

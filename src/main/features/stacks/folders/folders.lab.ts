@@ -185,7 +185,7 @@ CMD ["sleep", "1000"]`,
       const tasks = await sh('docker service ps -q site_web')
 
       const project = createProject('site', files)
-      expect(await project.succeed('up')).not.toContain('Warning')
+      expect(await project.succeed('up')).not.toMatch(/Warning: (?!.*ip_vs)/)
       project.repository.commit('Add a page', { 'www/new.html': 'new\n' })
       const refused = await project.run('up --yes')
       expect(refused.code).toBe(1)
