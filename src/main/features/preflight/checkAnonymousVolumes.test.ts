@@ -29,6 +29,8 @@ interface Volume {
   readonly files?: ReadonlyArray<string | { name: string; size?: number; seconds?: number }>
   readonly isPreview?: boolean
   readonly isUnreachable?: boolean
+  /** The number of nodes whose tasks have no files. They are listed first. */
+  readonly otherNodes?: number
 }
 
 /** The image declares /data. Returns the problems, with `Refused:` before a refusal. */
@@ -53,6 +55,7 @@ async function check(proposal: Proposal, volume: Volume = {}) {
     return { body: path === '/containers/json' ? [{ Id: 'c1', Created: CREATED_SECONDS, Mounts }] : [] }
   })
   onTestFinished(() => fake.close())
+  const others = Array.from({ length: volume.otherNodes ?? 0 }, (_, n) => sampleNode({ id: `other${n}` }))
   const since = new Date(CREATED_SECONDS * 1000).toISOString()
   const { problems } = await checkProposal(proposal, {
     isPreview,
@@ -60,9 +63,12 @@ async function check(proposal: Proposal, volume: Volume = {}) {
     nodeHost: async () =>
       isUnreachable ? Promise.reject(new Error('no route')) : stub<Host>({ engine: async () => fake.engine }),
     state: sampleState({
-      nodes: [node],
+      nodes: [node, ...others],
       services: [sampleService({ id: 's1', name: 'web' })],
-      tasks: [sampleTask({ serviceId: 's1', nodeId: node.id, containerId: 'c1', since })],
+      tasks: [
+        ...others.map(({ id }) => sampleTask({ id, serviceId: 's1', nodeId: id, containerId: id })),
+        sampleTask({ serviceId: 's1', nodeId: node.id, containerId: 'c1', since }),
+      ],
     }),
   })
   return problems.map(({ harm, message }) => `${harm ? 'Refused: ' : ''}${message}`)
@@ -75,6 +81,7 @@ const restartOf = (before: ReturnType<typeof specOf>): Proposal => ({
 
 it.each<[string, Proposal, Volume?]>([
   ['a restart', update(true)],
+  ['a restart with files on the last of many nodes', update(true), { otherNodes: 20 }],
   ['a restart without a preview', update(true), { isPreview: false }],
   ['a stop', update(false, specOf({ Replicas: 0 }))],
   ['a drain', { node: { after: { ...node, availability: 'drain' } } }],

@@ -17,7 +17,6 @@ import { asDataLoss, warning, type Check, type Facts, type PreflightProblem } fr
 import { listNewMounts } from './checkContainerFiles.ts'
 import { adviseLabel, adviseOnFiles, ANONYMOUS_DATA_CODE, hasDisposableFiles, isJob } from './fileRisk.ts'
 import { findAnonymousData, type AnonymousData, type TaskVolumes } from './findAnonymousData.ts'
-import { MAX_INSPECTED_NODES } from './inspectLocalData.ts'
 
 const IMAGE_TIMEOUT_MS = 2000
 /** Most services have no anonymous volume, so an unreachable node must not hold up their changes for long. */
@@ -158,19 +157,17 @@ async function searchTasks(tasks: readonly StoppedTask[], facts: Facts) {
     mayHoldData(target, labels) && !newMounts.some((each) => isWithin(target, each))
   const unchecked: StoppedTask[] = []
   const found = await Promise.all(
-    [...Map.groupBy(tasks, ({ nodeId }) => nodeId)]
-      .slice(0, MAX_INSPECTED_NODES)
-      .map(async ([nodeId, own]) => {
-        const connecting = withTimeout(facts.signal, CONNECT_TIMEOUT_MS)
-        try {
-          const engine = await (await facts.nodeHost(nodeId, connecting)).engine(connecting)
-          return await findAnonymousData(engine, own, isRelevant, withTimeout(facts.signal, READ_TIMEOUT_MS))
-        } catch {
-          facts.signal.throwIfAborted()
-          unchecked.push(...own)
-          return []
-        }
-      }),
+    [...Map.groupBy(tasks, ({ nodeId }) => nodeId)].map(async ([nodeId, own]) => {
+      const connecting = withTimeout(facts.signal, CONNECT_TIMEOUT_MS)
+      try {
+        const engine = await (await facts.nodeHost(nodeId, connecting)).engine(connecting)
+        return await findAnonymousData(engine, own, isRelevant, withTimeout(facts.signal, READ_TIMEOUT_MS))
+      } catch {
+        facts.signal.throwIfAborted()
+        unchecked.push(...own)
+        return []
+      }
+    }),
   )
   return { found: found.flat(), unchecked }
 }
