@@ -5,7 +5,7 @@ import { getPath, textOf } from '../../../shared/util/json.ts'
 import type { Engine } from '../docker/engine.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
-/** Returns the output as the Docker CLI prints it. Pass it to `findLoadError`. */
+/** Returns the text that `docker load` would print. It does not throw if the load fails, so check it with `findLoadError`. */
 export async function loadImageArchive(engine: Engine, body: Readable, stop: AbortSignal): Promise<string> {
   const failed = new AbortController()
   const abortSignal = AbortSignal.any([stop, failed.signal])

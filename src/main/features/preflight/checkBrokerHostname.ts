@@ -5,7 +5,10 @@ import { stopsTasks } from './checkDatabases.ts'
 
 const FIXED_FOLDER_VARIABLE = /^RABBITMQ_(NODENAME=.*@|MNESIA_DIR=)./
 
-/** A change of the service keeps RabbitMQ's host name. Other losses are only warnings, because the queues may be empty. */
+/**
+ * Makes a service update keep RabbitMQ's host name. If the name will change anyway, as in a drain, this only warns,
+ * because the queues may be empty.
+ */
 export const checkBrokerHostname = forEachService(async (service, facts) => {
   const { name, before, after, stopsFirst } = service
   if (before === null || !hasQueueVolume(before) || !hasQueueVolume(after) || replicaCount(before) !== 1)

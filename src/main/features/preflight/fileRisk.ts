@@ -101,7 +101,7 @@ export function adviseOnFiles(
   const newFolder = posix.join(posix.dirname(loose[0] ?? ''), 'data')
   const kept = [...new Set([...folders, ...(loose.length > 0 ? [newFolder] : [])])]
   const toSource = (folder: string) => findSource(folder) || toVolume(folder)
-  // The pattern includes a database's log.
+  // The `*` also matches SQLite's `-wal` and `-journal` files.
   const gather = `mkdir -p ${shellQuote(newFolder)} && cp -p ${loose.map((each) => `${shellQuote(each)}*`).join(' ')} ${shellQuote(newFolder)}`
   const command = [
     ...(loose.length > 0 ? [shellLine(['docker', 'exec', container, 'sh', '-c', gather])] : []),

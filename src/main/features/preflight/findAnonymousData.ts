@@ -20,10 +20,10 @@ const containerRecord = z.object({
 const MAX_READ_BYTES = 4 * 1024 * 1024
 /** Applies after a folder for uploads has changed, because the image's own files may come first. */
 const MAX_SEARCHED_BYTES = 256 * 1024 * 1024
-/** An entrypoint may write settings into a folder such as `data`. */
+/** Files from a task's first seconds are usually settings that its entrypoint wrote, not uploads. */
 const START_SECONDS = 3
 const UPLOAD_FOLDER = /\/(?:uploads?|media|attachments)\//i
-/** An image that is built from Redis, or is compatible with it, is usually a cache too. */
+/** Snapshots of Redis and compatible servers are ignored, because such a server without a volume is usually a cache. */
 const REDIS_FILE = /\.(?:rdb|aof|dfs|aof\.manifest)$/
 /** More IDs would make the URL too long. */
 const MAX_FILTERED_IDS = 50

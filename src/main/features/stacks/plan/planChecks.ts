@@ -258,7 +258,7 @@ export function findMissingExternals(requests: StackRequests, live: LiveSwarm): 
 export function findDrift({ services }: LiveRevisions, items: readonly PlanItem[]): PlanFinding[] {
   return [...services].flatMap(([name, { deployedBy, drift: changed }]) => {
     const planned = items.find((each) => each.name === name)?.fields ?? []
-    // RabbitMQ keeps a host name that the file lacks.
+    // A deploy does not revert RabbitMQ's host name, even if the file lacks it.
     const drift = changed.filter(
       (field) => field !== 'hostname' || planned.some((each) => each.name === field),
     )

@@ -25,7 +25,10 @@ const POLICY = { Parallelism: 1, Order: 'start-first', Monitor: 5e9, FailureActi
 const UPDATE_CONFIG = { ...POLICY, FailureAction: 'rollback' }
 export const TASK_DEFAULT_FIELD = /^(?:healthcheck\.|init$)/
 
-/** RabbitMQ keeps its host name in any stack. A broker without one gets it when it next restarts. */
+/**
+ * Adds a project's defaults. In any stack, it also keeps RabbitMQ's host name. If the running service has no
+ * `hostname`, it is added only when the task restarts for another reason.
+ */
 export function withUpdateDefaults(requested: ProjectService, facts: UpdateFacts): ServiceSpec {
   const { key, name, live } = requested
   const service = { ...requested, spec: withBrokerHostname(requested.spec, hostnameOf(live?.spec)) }
