@@ -1,6 +1,7 @@
 // Decides which files a deploy writes to a folder's volume, or deletes from it. The app's own files always stay.
 import type { FileChoices } from '../../../../shared/model/swarm/stack.ts'
 import type { Manifest } from '../../../core/compose/folderManifest.ts'
+import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
 
 export interface FolderVersions {
   readonly next: Manifest
@@ -21,13 +22,8 @@ export type FoundFiles = ReadonlyMap<string, string>
 
 const NOT_A_FILE = new Set(['link', 'folder', 'belowFile'])
 
-export interface FolderChanges {
-  readonly write: string[]
-  readonly remove: string[]
-  /** The app's files among `write` and `remove`, which are saved first. */
-  readonly replaced: string[]
-  readonly conflicts: Array<{ readonly path: string; readonly canReplace: boolean }>
-}
+/** `replaced` are the app's files among `write` and `remove`. A link, folder or file is in the way of `blocked`. */
+export type FolderChanges = Record<'write' | 'remove' | 'replaced' | 'conflicts' | 'blocked', string[]>
 
 /** Lists the paths that the volume's content can matter for. All others stay, so they need not be read. */
 export function listCandidates({ next, applied, kept }: FolderVersions, rules: FolderRules): string[] {
@@ -54,37 +50,35 @@ export function compareFolder(
   )
   const restored = kept.filter((each) => outdated.some((path) => has(each, path)))
   const bases = [...(applied ?? []), ...restored]
-  const changes: FolderChanges = { write: [], remove: [], replaced: [], conflicts: [] }
-  const blocked: string[] = []
-  for (const path of listCandidates(versions, rules)) {
+
+  function decide(path: string) {
     const [wanted, state, choice] = [next.get(path), found.get(path), rules.choiceFor(path)]
-    const differing = bases.filter((each) => each.get(path)?.hash !== wanted?.hash)
-    const isChanged = applied === null || differing.length > 0
+    const differs = (version: Manifest) => version.get(path)?.hash !== wanted?.hash
+    const isInVolume = (version: Manifest) => has(version, path)
+    // The project did not change the file.
+    if (applied && !bases.some(differs) && !(choice === 'replace' && wanted)) return 'stay'
+    // The volume has the new version, unless the project changed only the line endings.
+    if (isInVolume(next)) return bases.filter(differs).some(isInVolume) ? 'apply' : 'stay'
+    if (NOT_A_FILE.has(state ?? '')) return wanted && choice !== 'keep' ? 'blocked' : 'stay'
+    // The volume has a kept revision's version.
+    if (bases.some(isInVolume) || (state === undefined ? !applied : kept.some(isInVolume))) return 'apply'
+    // The app changed or deleted the file.
+    if (choice !== undefined) return choice === 'replace' ? 'replace' : 'stay'
     // Several versions can match a restored volume, and an older one must not reopen a settled conflict.
-    const isCertain =
-      (applied?.some((each) => differing.includes(each)) ?? true) ||
-      restored.every((each) => differing.includes(each))
-    const apply = () => changes[wanted ? 'write' : 'remove'].push(path)
-    if (!isChanged && !(choice === 'replace' && wanted)) continue
-    if (has(next, path)) {
-      // The project changed only the line endings.
-      if (differing.some((each) => has(each, path))) apply()
-    } else if (state !== undefined && NOT_A_FILE.has(state)) {
-      if (wanted && choice !== 'keep') blocked.push(path)
-    } else if (state === undefined ? applied === null : kept.some((each) => has(each, path))) apply()
-    else if (bases.some((each) => has(each, path))) apply()
-    else if (choice === 'replace') {
-      apply()
-      if (state !== undefined) changes.replaced.push(path)
-    } else if (choice === undefined && isCertain) changes.conflicts.push({ path, canReplace: true })
+    return !applied || applied.some(differs) || restored.every(differs) ? 'conflict' : 'stay'
   }
+
+  const decided = Object.groupBy(listCandidates(versions, rules), decide)
+  const { apply = [], replace = [], conflict = [], blocked = [] } = decided
+  const remove = [...apply, ...replace].filter((path) => !next.has(path))
   // The project can turn a file into a folder, or a folder into a file.
-  for (const path of blocked)
-    if (
-      found.get(path) !== 'link' &&
-      changes.remove.some((each) => each.startsWith(`${path}/`) || path.startsWith(`${each}/`))
-    )
-      changes.write.push(path)
-    else changes.conflicts.push({ path, canReplace: false })
-  return changes
+  const isFreed = (path: string) =>
+    found.get(path) !== 'link' && remove.some((each) => isAtOrBelow(each, path) || isAtOrBelow(path, each))
+  return {
+    write: [...apply, ...replace, ...blocked.filter(isFreed)].filter((path) => next.has(path)),
+    remove,
+    replaced: replace.filter((path) => found.has(path)),
+    conflicts: conflict,
+    blocked: blocked.filter((path) => !isFreed(path)),
+  }
 }

@@ -5,7 +5,6 @@ import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import type { FolderChanges } from './compareFolder.ts'
 import { listUpdatedFolders, type UpdatedFolder } from './updatedFolders.ts'
 import { toReplacedVolume } from './updateFolder.ts'
 
@@ -16,12 +15,10 @@ const NO_PLACE = { item: null, place: null }
 const MAX_NAMED_FILES = 10
 
 /** @param isUnknown true if the files of the last deploy are not stored, so that either side may have changed */
-export function conflict(mounted: Folder, all: FolderChanges['conflicts'], isUnknown: boolean): PlanFinding {
+export function conflict(mounted: Folder, own: string[], blocked: string[], isUnknown: boolean): PlanFinding {
   const { folder, volume } = mounted
-  const paths = [...new Set(all.map(({ path }) => posix.join(folder, path)))]
-  const fixed = all.find(({ canReplace }) => !canReplace)
+  const paths = [...own, ...blocked].map((path) => posix.join(folder, path))
   const names = formatList(paths, MAX_NAMED_FILES)
-  const canReplace = all.some((each) => each.canReplace)
   return {
     ...NO_PLACE,
     severity: 'error',
@@ -29,10 +26,10 @@ export function conflict(mounted: Folder, all: FolderChanges['conflicts'], isUnk
     message: isUnknown
       ? `The volume ${volume} has another version of ${names}, which the app may have written.`
       : `Both the project and the volume ${volume} have changed ${names}.`,
-    hint: fixed
-      ? `To update ${fixed.path}, move the link, folder or file that is in its way.`
+    hint: blocked[0]
+      ? `To update ${blocked[0]}, move the link, folder or file that is in its way.`
       : 'Decide which version to use. Swarmdeck saves a copy of a file that it replaces.',
-    conflicts: { folder, paths, canReplace },
+    conflicts: { folder, paths, canReplace: own.length > 0 },
   }
 }
 

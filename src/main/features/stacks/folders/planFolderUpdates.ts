@@ -47,10 +47,10 @@ export interface FolderContext {
 export interface PlannedFolder {
   readonly volume: string
   readonly updates?: readonly FolderUpdate[]
-  /** Set if the deploy changes the volume's files. */
+  /** Empty unless the deploy changes the volume's files. */
   readonly note?: string
   readonly changed?: readonly string[]
-  readonly finding?: PlanFinding
+  readonly finding?: PlanFinding | undefined
 }
 
 /** Docker hangs while a share is unreachable. */
@@ -60,135 +60,139 @@ export const planFolderUpdates = (context: FolderContext): Promise<PlannedFolder
   Promise.all(listUpdatedFolders(context.services).map((each) => planFolder(each, context)))
 
 async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promise<PlannedFolder> {
-  const { stack, nodeVolumes, signal } = context
+  const located = locateFolder(mounted, context)
+  const { volume, digest, files, existing, targets, unreachable, isFilled, isUnchanged } = located
+  const notStored = { volume, finding: isUnchanged ? undefined : findings.notStored(mounted) }
+  if (!isUnchanged && (unreachable.length > 0 || targets.length === 0))
+    return { volume, finding: findings.unreachable(mounted, unreachable) }
+  if (isFilled || existing === undefined) {
+    if (files === undefined) return notStored
+    // Only a new share can have files already. The deploy compares them before it writes any.
+    const versions = { next: files.manifest, applied: null, kept: [] }
+    return { volume, updates: targets.map((node) => toUpdate(located, node, versions, files)) }
+  }
+  const stored = new Set(context.nodes.flatMap(located.listSnapshots))
+  const isForced = Object.values(context.choices).includes('replace')
+  if (isUnchanged && !isForced && stored.size <= 1 && (stored.has(digest) || !files)) return { volume }
+  try {
+    return (await compareOnNodes(located, context)) ?? notStored
+  } catch (error) {
+    context.signal.throwIfAborted()
+    return { volume, finding: findings.unchecked(mounted, errorMessage(error), isUnchanged) }
+  }
+}
+
+/** Finds the folder's volume, its snapshots and the nodes to update, without starting a helper. */
+function locateFolder(mounted: UpdatedFolder, context: FolderContext) {
+  const { stack, nodes, nodeVolumes } = context
   const { folder, digest, volume, users } = mounted
   const project = context.folders.get(folder)
-  const files = project?.digest === digest ? project.tracked : undefined
   const findVolume = ({ id }: SwarmNode) => nodeVolumes.get(id)?.find(({ name }) => name === volume)
   const listSnapshots = ({ id }: SwarmNode): string[] =>
     (nodeVolumes.get(id) ?? []).flatMap(({ name, stack: owner, folderDigest = '' }) =>
       owner === stack && name === toSnapshot(stack, folder, folderDigest).name ? folderDigest : [],
     )
-  const eligible = context.nodes.filter((node) =>
-    users.some(({ name, spec }) => findEligibleNodes(name, spec, [node]).length > 0),
+  const eligible = nodes.filter((node) =>
+    users.some(({ name, spec }) => findEligibleNodes(name, spec, [node])[0]),
   )
-  const [existing] = context.nodes.flatMap((node) => findVolume(node) ?? [])
+  const [existing] = nodes.flatMap((node) => findVolume(node) ?? [])
   const { Name, Options } = mounted.mount.VolumeOptions?.DriverConfig ?? {}
   const options = existing?.options ?? { ...Options, driver: Name ?? '' }
   const isShare = !['local', 'bind'].includes(volumeKind(options['driver'] || 'local', options))
   const reachable = eligible.filter(({ id }) => nodeVolumes.has(id))
-  const holders = reachable.filter((node) => findVolume(node) !== undefined)
-  const isNew = context.filled.has(volume)
+  const isFilled = context.filled.has(volume)
+  const holders = (isShare ? !existing : isFilled) ? reachable : reachable.filter(findVolume)
   // One node is enough for a share. The node with its snapshots needs only the changed files.
-  const [shareNode] = (existing ? holders : reachable).toSorted(
-    (a, b) => listSnapshots(b).length - listSnapshots(a).length,
-  )
-  const targets = isShare ? [shareNode ?? []].flat() : isNew ? reachable : holders
-  const unreachable = isShare && shareNode ? [] : eligible.filter((node) => !reachable.includes(node))
-  const expected = isNew ? [digest] : listAppliedDigests(mounted, context, existing?.folderDigest)
-  const isUnchanged = expected.every((each) => each === digest)
-  if (!isNew && !isUnchanged && (unreachable.length > 0 || targets.length === 0))
-    return { volume, finding: findings.unreachable(mounted, unreachable) }
-
-  const rules = toRules(mounted, context)
+  const bySnapshots = holders.toSorted((a, b) => listSnapshots(b).length - listSnapshots(a).length)
+  const expected = isFilled ? [digest] : listAppliedDigests(mounted, context, existing?.folderDigest)
   const wanted = users.map(({ spec }) => imageOf(spec))
   // The node has these images already, also after the stack was removed.
   const running = users.flatMap(({ name, live }) =>
     live ? imageOf(live.spec) : (context.history[0]?.document.images[name] ?? []),
   )
-  const toUpdate = (node: SwarmNode, versions: FolderVersions, source: FolderUpdate['source']) => ({
+  return {
     ...mounted,
     stack,
-    node,
-    images: [...running, ...wanted],
+    existing,
     isShare,
-    versions,
-    rules,
-    source,
-    base: [...expected, ...listSnapshots(node)].find(
-      (each) => each !== digest && listSnapshots(node).includes(each),
-    ),
-    replacesFiles: false,
-    isFilled: isNew,
-  })
-  if (isNew || existing === undefined) {
-    // Only a new share can have files already. The deploy compares them before it writes any.
-    const versions = files && { next: files.manifest, applied: null, kept: [] }
-    if (versions) return { volume, updates: targets.map((node) => toUpdate(node, versions, files)) }
-    return { volume, ...(!isUnchanged && { finding: findings.notStored(mounted) }) }
+    isFilled,
+    expected,
+    listSnapshots,
+    images: [...running, ...wanted],
+    // An image that is not built yet cannot run a helper.
+    planImages: [...running, ...wanted.filter((image) => parseBuiltImage(image) === null)],
+    files: project?.digest === digest ? project.tracked : undefined,
+    targets: isShare ? bySnapshots.slice(0, 1) : holders,
+    unreachable: isShare && holders[0] ? [] : eligible.filter((node) => !reachable.includes(node)),
+    isUnchanged: expected.every((each) => each === digest),
+    rules: toRules(mounted, context),
   }
-  const stored = new Set(context.nodes.flatMap(listSnapshots))
-  const isForced = Object.values(context.choices).includes('replace')
-  if (isUnchanged && !isForced && stored.size <= 1 && (stored.has(digest) || files === undefined))
-    return { volume }
+}
 
+type LocatedFolder = ReturnType<typeof locateFolder>
+type Source = FolderUpdate['source']
+
+function toUpdate(located: LocatedFolder, node: SwarmNode, versions: FolderVersions, source: Source) {
+  const local = located.listSnapshots(node).filter((each) => each !== located.digest)
+  const base = located.expected.find((each) => local.includes(each)) ?? local[0]
+  return { ...located, node, versions, source, base, replacesFiles: false }
+}
+
+/** Returns undefined if neither the project nor a snapshot has the new version. */
+async function compareOnNodes(located: LocatedFolder, { nodes, withHelper, signal }: FolderContext) {
+  const { stack, folder, digest, volume, files, targets, expected, listSnapshots } = located
   const limit = withTimeout(signal, COMPARE_TIMEOUT_MS)
   const manifests = new Map<string, Manifest>()
-  const sources = new Map<string, SwarmNode>()
-  // An image that is not built yet cannot run a helper.
-  const images = [...running, ...wanted.filter((image) => parseBuiltImage(image) === null)]
-  const visit = <T>(node: SwarmNode, work: (helper: Helper) => Promise<T>) => {
+  const updates: FolderUpdate[] = []
+  const all: FolderChanges[] = []
+  let source: Source | undefined = files
+  const visit = (node: SwarmNode, work?: (helper: Helper) => Promise<void>) => {
     const digests = listSnapshots(node).filter((each) => !manifests.has(each))
-    const snapshots = digests.map((each) => [each, toMount(toSnapshot(stack, folder, each), true)] as const)
-    const mounts = {
-      ...Object.fromEntries(snapshots),
-      ...(targets.includes(node) && { volume: { ...mounted.mount, ReadOnly: !isShare } }),
-    }
-    return context.withHelper(
-      { node, volume, images, mounts, scripts: ['manifests', 'compare'] },
-      limit,
-      async (helper) => {
-        for (const [each, manifest] of await readManifests(helper.shell, digests, limit)) {
-          manifests.set(each, manifest)
-          sources.set(each, node)
-        }
-        return work(helper)
-      },
+    const mounts = Object.fromEntries(
+      digests.map((each) => [each, toMount(toSnapshot(stack, folder, each), true)]),
     )
+    if (targets.includes(node)) mounts['volume'] = { ...located.mount, ReadOnly: !located.isShare }
+    const options = { node, volume, images: located.planImages, mounts, scripts: ['manifests', 'compare'] }
+    return withHelper(options, limit, async (helper) => {
+      for (const entry of await readManifests(helper.shell, digests, limit)) manifests.set(...entry)
+      if (manifests.has(digest)) source ??= node
+      await work?.(helper)
+    })
   }
-  try {
-    // After a move, the earlier snapshots are on another node.
-    const local = new Set(targets.slice(0, 1).flatMap(listSnapshots))
-    for (const node of context.nodes)
-      if (listSnapshots(node).some((each) => !local.has(each) && !manifests.has(each)))
-        await visit(node, async () => {})
-    const updates: FolderUpdate[] = []
-    const all: FolderChanges[] = []
-    for (const node of targets) {
-      const isStored = await visit(node, async (helper) => {
-        const [next, source] = [files?.manifest ?? manifests.get(digest), files ?? sources.get(digest)]
-        if (next === undefined || source === undefined) return false
-        const [first, ...later] = expected.map(
-          (each) => manifests.get(each) ?? (each === digest ? next : null),
-        )
-        // A deploy that left no snapshot has written no file.
-        const applied = first ? [first, ...later.filter((each) => each !== null)] : null
-        const update = toUpdate(node, { next, applied, kept: [...manifests.values()] }, source)
-        const { changes } = await compareVolume(helper, update, limit)
-        all.push(changes)
-        if (changes.write.length + changes.remove.length > 0 || !manifests.has(digest))
-          updates.push({ ...update, replacesFiles: changes.replaced.length > 0 })
-        return true
-      })
-      if (!isStored) return { volume, ...(!isUnchanged && { finding: findings.notStored(mounted) }) }
-    }
-    const list = (kind: 'write' | 'remove' | 'replaced') => [...new Set(all.flatMap((each) => each[kind]))]
-    const conflicts = all.flatMap((each) => each.conflicts)
-    const finding =
-      conflicts.length > 0
-        ? findings.conflict(mounted, conflicts, !manifests.has(expected[0] ?? '') && !isUnchanged)
-        : list('replaced').length > 0
-          ? findings.replaced(mounted, stack, list('replaced'))
-          : undefined
-    const note = [
-      ...(list('write').length > 0 ? [`${formatList(list('write'))} will be updated`] : []),
-      ...(list('remove').length > 0 ? [`${formatList(list('remove'))} will be deleted`] : []),
-    ].join('; ')
-    const changed = [...list('write'), ...list('remove')]
-    return { volume, updates, changed, ...(note && { note }), ...(finding && { finding }) }
-  } catch (error) {
-    signal.throwIfAborted()
-    return { volume, finding: findings.unchecked(mounted, errorMessage(error), isUnchanged) }
+  // After a move, the earlier snapshots are on another node.
+  const local = new Set(targets.slice(0, 1).flatMap(listSnapshots))
+  for (const node of nodes)
+    if (listSnapshots(node).some((each) => !local.has(each) && !manifests.has(each))) await visit(node)
+  for (const node of targets) {
+    await visit(node, async (helper) => {
+      const next = files?.manifest ?? manifests.get(digest)
+      if (next === undefined || source === undefined) return
+      const [first, ...later] = expected.map((each) => manifests.get(each) ?? (each === digest ? next : null))
+      // A deploy that left no snapshot has written no file.
+      const applied = first ? [first, ...later.filter((each) => each !== null)] : null
+      const update = toUpdate(located, node, { next, applied, kept: [...manifests.values()] }, source)
+      const { changes } = await compareVolume(helper, update, limit)
+      all.push(changes)
+      if (changes.write.length + changes.remove.length > 0 || !manifests.has(digest))
+        updates.push({ ...update, replacesFiles: changes.replaced.length > 0 })
+    })
+    if (source === undefined) return undefined
+  }
+  const isUnknown = !located.isUnchanged && !manifests.has(expected[0] ?? '')
+  return { volume, updates, ...describeChanges(located, all, isUnknown) }
+}
+
+function describeChanges(located: LocatedFolder, all: readonly FolderChanges[], isUnknown: boolean) {
+  const list = (kind: keyof FolderChanges) => [...new Set(all.flatMap((each) => each[kind]))]
+  const [conflicts, blocked, replaced] = [list('conflicts'), list('blocked'), list('replaced')]
+  const describe = (paths: string[], verb: string) => (paths[0] ? `${formatList(paths)} will be ${verb}` : [])
+  const note = [describe(list('write'), 'updated'), describe(list('remove'), 'deleted')].flat().join('; ')
+  const planned = { changed: [...list('write'), ...list('remove')], note }
+  if (conflicts.length + blocked.length > 0)
+    return { ...planned, finding: findings.conflict(located, conflicts, blocked, isUnknown) }
+  return {
+    ...planned,
+    finding: replaced[0] ? findings.replaced(located, located.stack, replaced) : undefined,
   }
 }
 

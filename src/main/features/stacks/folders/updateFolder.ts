@@ -115,8 +115,8 @@ export function updateFolder(
       if (update.isFilled) return ''
       // The app has kept running since the plan.
       const { owner, changes } = await compareVolume(helper, update, signal)
-      const { write, remove, replaced, conflicts } = changes
-      const unplanned = [...conflicts.map(({ path }) => path), ...(update.replacesFiles ? [] : replaced)]
+      const { write, remove, replaced, conflicts, blocked } = changes
+      const unplanned = [...conflicts, ...blocked, ...(update.replacesFiles ? [] : replaced)]
       if (unplanned.length > 0)
         throw new AppError(
           'engine.conflict',
