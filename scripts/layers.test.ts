@@ -8,6 +8,12 @@ import { root } from './nodeVersion.mjs'
 /** File contents by path, relative to `src`. */
 type Sources = Readonly<Record<string, string>>
 
+/** The files directly in `stacks` are above all of its folders. */
+const STACK_LAYERS =
+  `model revisions sharedHistory files build startOrder folders storageNode domains templates
+  plan deploy removal fileSync autoDeploy duplicate`
+    .split(/\s+/)
+    .map((folder) => `main/features/stacks/${folder}/`)
 /** Each list is ordered from the lowest layer to the highest. A file belongs to the first layer that matches its path. */
 const LAYERS = [
   ['shared/', 'main/core/', 'main/features/', 'main/server/', 'main/'],
@@ -30,6 +36,8 @@ function isUpward(from: string, to: string): boolean {
   const isLayered = (file: string) => getLayer(LAYERS.flat(), file) >= 0
   const isAllowed = (layers: readonly string[]) =>
     getLayer(layers, to) >= 0 && getLayer(layers, to) <= getLayer(layers, from)
+  const stackLayers = [...STACK_LAYERS, 'main/features/stacks/']
+  if (getLayer(stackLayers, from) >= 0 && getLayer(stackLayers, to) >= 0) return !isAllowed(stackLayers)
   return isLayered(from) && isLayered(to) && !LAYERS.some(isAllowed)
 }
 
@@ -101,6 +109,9 @@ test.each([
 test.each([
   ['upward import', 'main/core/ssh/a.ts', 'main/features/b/index.ts'],
   ['upward import', 'main/features/a/a.ts', 'main/server/b.ts'],
+  ['upward import', 'main/features/stacks/plan/a.ts', 'main/features/stacks/deploy/b.ts'],
+  ['upward import', 'main/features/stacks/deploy/a.ts', 'main/features/stacks/b.ts'],
+  ['upward import', 'main/features/stacks/model/a.ts', 'main/features/stacks/unlisted/b.ts'],
   ['upward import', 'main/server/a.ts', 'main/desktop/b.ts'],
   ['upward import', 'renderer/ui/a.ts', 'renderer/features/b/b.ts'],
   ['upward import', 'renderer/api/a.ts', 'renderer/ui/b.ts'],

@@ -10,12 +10,12 @@ import { deployPreview, planConsequences } from './deploy/deployPreview.ts'
 import { deployStack } from './deploy/deployStack.ts'
 import { removeStack } from './removal/removeStack.ts'
 import { stackRemovalPreview } from './removal/stackRemovalPreview.ts'
-import { planRestore, rollBackStack } from './revisions/rollBackStack.ts'
-import type { StackActionTools } from './stackActionTools.ts'
+import { planRestore, rollBackStack } from './deploy/rollBackStack.ts'
+import type { StackActionTools } from './plan/stackActionTools.ts'
 import { shareHistory } from './shareHistory.ts'
 import { startStack } from './startStack.ts'
 import { stopStack } from './stopStack.ts'
-import { buildStack } from './build/buildStack.ts'
+import { buildStack } from './deploy/buildStack.ts'
 
 const deploy = defineAction<'stack.deploy', StackActionTools>({
   preview: (action, { engine, tools, signal }) =>

@@ -4,7 +4,7 @@ import { stackFileHandlers } from './fileHandlers.ts'
 import { stub } from '../../../testing/stub.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StackTools } from './stackTools.ts'
+import type { StackTools } from './plan/stackTools.ts'
 
 it('uses the last deploy’s variables without revealing their secrets', async () => {
   const clusters = stub<Clusters>({

@@ -6,7 +6,7 @@ import type { ComposeProblem, StackRevision, StackSource } from '../../../shared
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder, readComposeFiles } from './files/readStackFolder.ts'
 import { readRevisions } from './revisions/describeRevisions.ts'
-import { translateWithKeptEnv } from './revisions/keptEnv.ts'
+import { translateWithKeptEnv } from './plan/keptEnv.ts'
 import type { StoredRevision } from './revisions/revisionTable.ts'
 import { withVisibleVariables } from './revisions/viewerSource.ts'
 import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
@@ -20,10 +20,10 @@ import {
 } from '../../../shared/compose/projectRecord.ts'
 import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import { withoutBuildNames } from './build/nameBuilds.ts'
+import { withoutBuildNames } from './files/builtImages.ts'
 import { mergeStackFiles } from './files/mergeStackFiles.ts'
 import { readLatestCommands, translateProject } from './files/translateProject.ts'
-import type { StackTools } from './stackTools.ts'
+import type { StackTools } from './plan/stackTools.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'editService' | 'readFolder' | 'readGit'>
 

@@ -13,7 +13,7 @@ import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import { duplicateStack } from './duplicate/duplicateStack.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
 import { listUploadNeeds } from './files/listUploadNeeds.ts'
-import type { StackPlanHandlers } from './plan/planHandlers.ts'
+import type { StackPlanHandlers } from './planHandlers.ts'
 import type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 
 export function stacksHandlers(

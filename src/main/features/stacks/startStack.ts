@@ -20,7 +20,7 @@ import { toSpecChange, updateServiceSpec } from '../services/index.ts'
 import { replacePreviousSpec } from '../storage/index.ts'
 import { readStackServices } from './readStackServices.ts'
 import { isStoppable } from './stopStack.ts'
-import { readStartOrder, toGates } from './startOrder/readStartOrder.ts'
+import { readStartOrder, toGates } from './model/readStartOrder.ts'
 
 const apply = ({ Spec }: RawService): RawSpec => rawSpec.parse(toStartedSpec(Spec))
 

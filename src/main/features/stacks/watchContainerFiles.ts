@@ -8,7 +8,7 @@ import { checkContainerFiles, listRisks } from '../preflight/index.ts'
 import { listLeftOutMounts } from './plan/listProjectServices.ts'
 import type { SwarmHistory } from './sharedHistory/sharedHistory.ts'
 import { syncStacks } from './sharedHistory/syncStacks.ts'
-import type { StackTools } from './stackTools.ts'
+import type { StackTools } from './plan/stackTools.ts'
 
 /** Docker may compare the whole image with each container. */
 const CHECK_INTERVAL_MS = 15 * 60_000

@@ -3,7 +3,6 @@
 import { createHash } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { RepositoryCommit } from '../../../../shared/model/apps/app.ts'
-import { isJob } from '../../../../shared/model/swarm/service.ts'
 import { lastReadFromGit, type GitOrigin } from '../../../../shared/model/swarm/stack.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { listCommitsSince, getLatestCommit, listRecentCommits } from '../../../core/git/queryGit.ts'
@@ -14,7 +13,8 @@ import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { posix } from 'node:path'
 import { nameBuilds } from '../build/nameBuilds.ts'
 import { createTranslator } from '../files/translateProject.ts'
-import type { StackTools } from '../stackTools.ts'
+import type { StackTools } from '../plan/stackTools.ts'
+import { isDeployStuck } from '../revisions/isDeployStuck.ts'
 
 export interface BranchComparison {
   readonly head: string
@@ -35,11 +35,6 @@ export interface StackBranchStatus extends BranchComparison {
 }
 
 const MAX_CACHED_COMPARISONS = 500
-/**
- * A task must stay unscheduled for this long before the deploy counts as stuck. Even in a healthy rollout, a
- * new task can briefly wait for the old task to release a port or resources.
- */
-const UNSCHEDULED_GRACE_MS = 30_000
 
 type BranchDeps = Pick<StackTools, 'git' | 'variables' | 'shares'>
 
@@ -167,41 +162,4 @@ function digestFiles(stack: ComparedStack | null): string | null {
   return createHash('sha256')
     .update(JSON.stringify([compose, sorted, stack.inputs]))
     .digest('hex')
-}
-
-/**
- * Returns true if the deploy is in progress and one of its services cannot start tasks. Returns false while
- * a job is running, because the other services may be waiting for that job (a migration, for example).
- */
-export function isDeployStuck(
-  { revision, document }: StoredRevision,
-  { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
-  nowMs: number,
-): boolean {
-  if (revision.outcome !== 'running') return false
-  const names = new Set(
-    document.plan?.items.flatMap(({ kind, verb, name }) =>
-      kind === 'service' && verb !== 'leave' ? name : [],
-    ),
-  )
-  const changed = [...services.values()].filter(({ name }) => names.has(name))
-  const tasksByService = Map.groupBy(tasks.values(), ({ serviceId }) => serviceId)
-  const tasksOf = (serviceId: string) => tasksByService.get(serviceId) ?? []
-  const hasRunningJob = changed.some(
-    (service) =>
-      (isJob(service) || service.restart === 'none') &&
-      tasksOf(service.id).some(({ phase }) => phase === 'running' || phase === 'starting'),
-  )
-  if (hasRunningJob) return false
-  return changed.some(
-    ({ id, crashLoop, overdue }) =>
-      crashLoop !== null ||
-      (overdue > 0 && nowMs - Date.parse(revision.at) >= UNSCHEDULED_GRACE_MS) ||
-      // In a start-first update, the old task keeps running, so the replica count looks healthy. Also look for
-      // new tasks that stay pending.
-      tasksOf(id).some(
-        ({ phase, error, createdAt }) =>
-          phase === 'pending' && error !== null && nowMs - Date.parse(createdAt) >= UNSCHEDULED_GRACE_MS,
-      ),
-  )
 }

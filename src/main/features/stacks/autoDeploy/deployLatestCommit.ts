@@ -9,7 +9,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { startDeploy } from '../deploy/deployStack.ts'
 import { getTrackedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
 import { checkUnattendedPlan, deployBlockedError } from './autoDeployChecks.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { deployInTurn, type AcceptedDeploy, type Preparation, type Turn } from '../deploy/deployInTurn.ts'
 
 type DeployNewestAction = ActionOf<'stack.deployNewest'>

@@ -17,7 +17,7 @@ import {
   readDockerfile,
   type BuildFunction,
 } from '../../images/index.ts'
-import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
 import {
   describeLostTasks,
   listEligibleNodes,
@@ -27,10 +27,13 @@ import {
 } from './locateImages.ts'
 import { withPrefix } from './nameBuilds.ts'
 import { withPlannedInput } from './plannedInputs.ts'
-import type { PlannedBuild } from './planBuiltImages.ts'
+import type { ImageWork, PlannedBuild } from './imageWork.ts'
 
 /** Nothing is copied unless every build succeeds. */
-export function createImageSteps({ images, services }: PendingPlan, tools: ActionTools): Step[] {
+export function createImageSteps(
+  { images, services }: { readonly images?: ImageWork; readonly services: readonly DesiredService[] },
+  tools: ActionTools,
+): Step[] {
   const builds = (images?.builds ?? []).map((build, _, all) => createBuildStep(build, all.length > 1, tools))
   if (services.every(({ spec }) => parseBuiltImage(imageOf(spec)) === null)) return builds
   const needs = builds.flatMap(({ id }) => id ?? [])

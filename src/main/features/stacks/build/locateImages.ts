@@ -19,7 +19,7 @@ import { labelMap, list } from '../../../core/docker/fieldSchemas.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { summarizeError } from '../../images/index.ts'
 import { findEligibleNodes } from '../../services/index.ts'
-import { constraintsOf } from '../storageNode/storageGroups.ts'
+import { constraintsOf } from '../model/storageGroups.ts'
 
 export interface NamedSpec {
   readonly name: string

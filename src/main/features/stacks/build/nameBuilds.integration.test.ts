@@ -11,7 +11,8 @@ import { readStackFolder } from '../files/readStackFolder.ts'
 import { translateProject } from '../files/translateProject.ts'
 import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
 import { withContexts } from './buildContexts.ts'
-import { nameBuilds, withoutBuildNames } from './nameBuilds.ts'
+import { nameBuilds } from './nameBuilds.ts'
+import { withoutBuildNames } from '../files/builtImages.ts'
 
 const { signal } = new AbortController()
 const git = { env: process.env, fetch, gitLogin: () => null }

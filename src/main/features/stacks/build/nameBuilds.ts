@@ -1,6 +1,5 @@
 // Names each image of a translated project after its build's inputs, so that unchanged inputs need no build.
-import { isMap, isScalar } from 'yaml'
-import { buildRepositoryOf, isBuildTag } from '../../../../shared/apps/localImages.ts'
+import { buildRepositoryOf } from '../../../../shared/apps/localImages.ts'
 import {
   readProjectRecord,
   REGISTRY_CHOICE,
@@ -9,8 +8,6 @@ import {
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
-import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { keyOf, mapIn, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { resolveBuilds, type ResolvedBuild } from '../../../core/compose/resolveBuilds.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { imageName } from '../../images/index.ts'
@@ -18,6 +15,7 @@ import { withLaterChanges } from '../files/readCheckout.ts'
 import { withContexts, type ContextOrigin } from './buildContexts.ts'
 import { hashBuilds, type BuildDigest } from './hashBuilds.ts'
 import { keepInput } from './plannedInputs.ts'
+import { readBuiltImages, withoutBuildNames } from '../files/builtImages.ts'
 
 /** One image, which all services with the same inputs share. */
 export interface ImageBuild extends BuildDigest {
@@ -123,34 +121,3 @@ export const withPrefix = (error: unknown, sentence: string): unknown =>
   error instanceof AppError
     ? AppError.fromData({ ...error.toData(), message: `${sentence} ${error.message}` })
     : error
-
-/** Reverts `nameBuilds`, so that a merge does not take the names for edits. */
-export function withoutBuildNames(source: StackSource): StackSource {
-  const images = readBuiltImages(source)
-  for (const { node } of images.list) node.value = UNBUILT_IMAGE
-  return images.toSource()
-}
-
-/** Lists the YAML nodes of the images that Swarmdeck names. `toSource` writes the files in which one has changed. */
-function readBuiltImages(source: StackSource) {
-  const builds = readProjectRecord(source)?.builds ?? {}
-  const parsed = source.files
-    .filter(({ path }) => source.compose.includes(path) && Object.keys(builds).length > 0)
-    .map((file) => ({ file, yaml: new YamlFile(file.path, file.text) }))
-  const list = parsed.flatMap(({ file, yaml }) =>
-    (mapIn(yaml.root, 'services')?.items ?? []).flatMap((pair) => {
-      const [service, node] = [keyOf(pair.key), isMap(pair.value) ? valueOf(pair.value, 'image') : null]
-      if (!isScalar(node) || !Object.hasOwn(builds, service)) return []
-      const written = String(node.value)
-      return written === UNBUILT_IMAGE || isBuildTag(written) ? { service, node, written, file, yaml } : []
-    }),
-  )
-  const toSource = (): StackSource => ({
-    ...source,
-    files: source.files.map((file) => {
-      const changed = list.find((each) => each.file === file && each.node.value !== each.written)
-      return changed === undefined ? file : { ...file, text: changed.yaml.text() }
-    }),
-  })
-  return { list, toSource }
-}

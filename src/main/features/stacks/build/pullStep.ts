@@ -5,7 +5,7 @@ import { PULL_GRACE_MS } from '../../../../shared/services/taskExits.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
-import type { PlannedPull } from './planBuiltImages.ts'
+import type { PlannedPull } from './imageWork.ts'
 
 export const createPullStep = ({ service, image, node }: PlannedPull, tools: ActionTools): Step => ({
   title: `Pull the image of ${service} on ${node.hostname}`,

@@ -18,10 +18,10 @@ import {
 } from '../../../core/docker/api/objects.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import { isNameTaken } from './applyService.ts'
-import type { DesiredObject } from '../plan/pendingPlans.ts'
+import type { DesiredObject } from '../model/desiredObjects.ts'
 import { getPath } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { parseLiveObject } from '../plan/readLiveSwarm.ts'
+import { parseLiveObject } from '../model/readLiveSwarm.ts'
 import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })

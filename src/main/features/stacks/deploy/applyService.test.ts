@@ -3,7 +3,7 @@ import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { applyService, isNameTaken } from './applyService.ts'
-import { CONSTRAINTS, parseLiveService } from '../plan/readLiveSwarm.ts'
+import { CONSTRAINTS, parseLiveService } from '../model/readLiveSwarm.ts'
 import { getPath, withPath } from '../../../../shared/util/json.ts'
 
 const spec = (image: string, replicas = 1): Json => ({

@@ -16,10 +16,10 @@ import { getUpdateAuth } from '../../registries/index.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
 import { inspectServiceById, createService, updateService } from '../../../core/docker/api/services.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
 import { stableStringify, withPath } from '../../../../shared/util/json.ts'
-import { getCredentialSource } from './serviceRegistryCredentials.ts'
-import { parseLiveService, type LiveService, CONSTRAINTS } from '../plan/readLiveSwarm.ts'
+import { getCredentialSource } from '../model/serviceRegistryCredentials.ts'
+import { parseLiveService, type LiveService, CONSTRAINTS } from '../model/readLiveSwarm.ts'
 import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 
 export interface ApplyServiceOptions {

@@ -9,7 +9,7 @@ import { rawSpec } from '../../../core/state/read/rawService.ts'
 import { listTaskContainers, type PlannedProjectService, type TaskContainer } from '../../preflight/index.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { constraintsOf, withConstraints } from '../../storage/index.ts'
-import { runsOnce } from '../startOrder/readStartOrder.ts'
+import { runsOnce } from '../model/readStartOrder.ts'
 import { copyContainerFiles, type FileOrigins } from './copyContainerFiles.ts'
 import type { DeployRun } from './deploySteps.ts'
 

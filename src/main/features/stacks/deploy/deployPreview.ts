@@ -6,7 +6,7 @@ import type { StackPlan } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 
 /** Throws AppError `stack.planGone` if the plan has expired or was already deployed. */
 export async function deployPreview(

@@ -2,8 +2,9 @@
 import type { StepsSummary } from '../../../core/actions/steps.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { PollStatus } from '../../../core/actions/progressPoller.ts'
-import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
-import { runsOnce } from '../startOrder/readStartOrder.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
+import { runsOnce } from '../model/readStartOrder.ts'
 
 const WORST_FIRST = ['failed', 'paused', 'superseded', 'rolledBack'] as const
 

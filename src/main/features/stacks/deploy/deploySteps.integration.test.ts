@@ -11,8 +11,9 @@ import {
 import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { runDeploySteps } from './deploySteps.ts'
-import type { PendingPlan, DesiredService } from '../plan/pendingPlans.ts'
-import { parseLiveService } from '../plan/readLiveSwarm.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
+import { parseLiveService } from '../model/readLiveSwarm.ts'
 
 beforeAll(startFastClock)
 

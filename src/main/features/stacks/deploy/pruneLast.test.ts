@@ -3,7 +3,7 @@ import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
 import { stub } from '../../../../testing/stub.ts'
 import type { SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
-import { parseLiveService } from '../plan/readLiveSwarm.ts'
+import { parseLiveService } from '../model/readLiveSwarm.ts'
 import { runDeploySteps } from './deploySteps.ts'
 
 it.each([

@@ -3,7 +3,7 @@ import { MemorySwarm, specOf, volume } from '../../../../testing/engine/memorySw
 import { stub } from '../../../../testing/stub.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
-import { parseLiveService } from '../plan/readLiveSwarm.ts'
+import { parseLiveService } from '../model/readLiveSwarm.ts'
 import { runDeploySteps } from './deploySteps.ts'
 
 it.each([

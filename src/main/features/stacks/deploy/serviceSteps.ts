@@ -9,16 +9,17 @@ import { watchServiceUpdate, type WatchOptions } from '../../../core/actions/wat
 import { watchUnlessUnschedulable } from '../../../core/actions/watchUnlessUnschedulable.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
-import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
-import { type LiveService, networkNames, readLiveSwarm } from '../plan/readLiveSwarm.ts'
-import { runsOnce } from '../startOrder/readStartOrder.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
+import { type LiveService, networkNames, readLiveSwarm } from '../model/readLiveSwarm.ts'
+import { runsOnce } from '../model/readStartOrder.ts'
 import { createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
 import type { DeployRun } from './deploySteps.ts'
-import { retryUntilPortFree } from './movePublishedPort.ts'
+import { retryUntilPortFree } from '../startOrder/movePublishedPort.ts'
 import { recreateNetworks } from './recreateNetworks.ts'
 import { stoppedBeforeResponse } from './requestLog.ts'
-import { getCredentialSource } from './serviceRegistryCredentials.ts'
+import { getCredentialSource } from '../model/serviceRegistryCredentials.ts'
 
 const RESULT_POLL_MS = 100
 /** Another service of the deploy may still free a port or resources within this time. */

@@ -6,7 +6,7 @@ import {
   followUnchanged,
   watchServiceUpdate,
 } from '../../../core/actions/watchServiceUpdate.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
 import { joinEvidence } from '../../../../shared/state/operation.ts'
 
 /** Polls until all services run or one fails. Returns null if no service needs a check. */

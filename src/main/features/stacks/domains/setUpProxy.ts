@@ -31,7 +31,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { createNetwork } from '../../networks/index.ts'
 import { updateServiceSpec, createService } from '../../services/index.ts'
-import { inspectNodes } from '../plan/inspectNodes.ts'
+import { inspectNodes } from '../model/inspectNodes.ts'
 import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
 import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
 

@@ -11,7 +11,7 @@ import type { LiveStack } from '../../../core/compose/export/deployedObjectSchem
 import { omitKeys } from '../../../core/compose/export/exportContext.ts'
 import { exportedFile, exportStack } from '../../../core/compose/export/exportStack.ts'
 import { variablePlaceholder } from '../../../core/compose/export/formatStackFile.ts'
-import { findMigrations } from '../startOrder/readStartOrder.ts'
+import { findMigrations } from '../model/readStartOrder.ts'
 import { containersOf, type CopyContext, type CopyOptions, createRenamer } from './copyContext.ts'
 import { separateMounts } from './separateMounts.ts'
 import { omitPortRelay, releasePorts, separateNetworks } from './separateNetworks.ts'

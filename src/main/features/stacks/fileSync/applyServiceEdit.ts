@@ -19,7 +19,7 @@ import {
   valueOf,
 } from '../../../../shared/yaml/yamlNodes.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
-import { findLabel, readLabels, startsWithLabel, type WrittenLabel } from '../composeLabels.ts'
+import { findLabel, readLabels, startsWithLabel, type WrittenLabel } from '../model/composeLabels.ts'
 import {
   toScalarText,
   UnsafeEdit,

@@ -7,7 +7,7 @@ import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../../s
 import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import { maskFields, findSecretValues } from '../revisions/maskVariables.ts'
-import { networkNames, type LiveSwarm } from '../plan/readLiveSwarm.ts'
+import { networkNames, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
 

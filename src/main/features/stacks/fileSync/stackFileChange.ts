@@ -44,13 +44,13 @@ import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import { describeChanges } from '../revisions/describeChanges.ts'
 import { withLatestRequest } from '../plan/keepRotatedSecrets.ts'
 import { isApplied } from '../revisions/appliedRevision.ts'
-import { getRevisionSource } from '../revisions/planRollback.ts'
+import { getRevisionSource } from '../plan/planRollback.ts'
 import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
 import { withFileText } from '../files/withFileText.ts'
-import { listEditedFields, withEdits } from './folderEdits.ts'
+import { listEditedFields, withEdits } from '../revisions/folderEdits.ts'
 
 export interface FileChange {
   readonly path: string

@@ -12,7 +12,7 @@ import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
 import { summarizeSpec } from '../../services/index.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 import {
   applyChangeToFile,
   assertDeployed,

@@ -12,7 +12,7 @@ import {
   type SavedStack,
   type ServiceDigests,
 } from './stackFileChange.ts'
-import type { StackTools } from '../stackTools.ts'
+import type { StackTools } from '../plan/stackTools.ts'
 
 /**
  * Returns null if the files do not have the version that is rolled back, for example because the update was

@@ -10,7 +10,7 @@ import { hasKey, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 import {
   assertDeployed,
   assertNoVariable,

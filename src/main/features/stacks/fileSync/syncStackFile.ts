@@ -28,12 +28,12 @@ import {
   type FileChange,
   type PreparedChange,
 } from './stackFileChange.ts'
-import { listEditedFields } from './folderEdits.ts'
+import { listEditedFields } from '../revisions/folderEdits.ts'
 import { previewConstraints, saveConstraints } from './stackFileConstraints.ts'
 import { prepareFileRollback } from './stackFileRollback.ts'
 import { prepareFileRotation, saveFileRotation } from './stackFileRotation.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
-import type { StackTools } from '../stackTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
+import type { StackTools } from '../plan/stackTools.ts'
 
 const defaultStaleWarning: StaleFileWarning = (stack) => [
   `The next deploy of ${stack} will revert this change.`,

@@ -11,9 +11,10 @@ import { dropKey, mapIn, seqIn } from '../../../../shared/yaml/yamlNodes.ts'
 import { adaptStack, type AdaptResult } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import type { AdaptOptions } from '../../../core/compose/adaptToSwarm/ruleContext.ts'
 import { withRoutes } from '../../../core/compose/projectRoutes.ts'
-import { withoutBuildNames } from '../build/nameBuilds.ts'
+import { withoutBuildNames } from './builtImages.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import type { StackTools } from '../stackTools.ts'
+import type { VariableStore } from '../revisions/variableStore.ts'
+import type { ShareProfiles } from '../../storage/index.ts'
 import { digestComposeFiles, type GitSource } from './readRepository.ts'
 import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 
@@ -43,7 +44,7 @@ export type Translate = (committed: GitSource, options?: { readonly isBase: bool
 /** Returns null if the revision is an ordinary stack. */
 export function createTranslator(
   last: StoredRevision,
-  { variables, shares }: Pick<StackTools, 'variables' | 'shares'>,
+  { variables, shares }: { readonly variables: VariableStore; readonly shares: Pick<ShareProfiles, 'list'> },
   earlier: readonly StoredRevision[] = [],
 ): Translate | null {
   const { revision, document } = last

@@ -7,7 +7,7 @@ import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { nameFromPath } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import { createTarStream } from '../../../core/docker/tar.ts'
 import { createVolumeWithFiles, type VolumeShell } from '../../storage/index.ts'
-import type { VolumeFill } from '../plan/planVolumeFiles.ts'
+import type { VolumeFill } from './planVolumeFiles.ts'
 import { compareFolder, listCandidates, type FolderRules, type FolderVersions } from './compareFolder.ts'
 import { folderChangedError, toTarEntries, type FolderFiles } from './folderFiles.ts'
 import {

@@ -3,7 +3,7 @@ import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
 import type { MountSpec, ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
 
 export interface UpdatedFolder<Service = DesiredService> {
   readonly folder: string

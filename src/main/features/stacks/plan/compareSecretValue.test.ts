@@ -6,7 +6,7 @@ import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { renameChangedObjects } from '../autoDeploy/planLatestCommit.ts'
 import { isSecretValue } from './compareSecretValue.ts'
-import { readLiveSwarm } from './readLiveSwarm.ts'
+import { readLiveSwarm } from '../model/readLiveSwarm.ts'
 
 const { signal } = new AbortController()
 

@@ -3,8 +3,8 @@ import { updateObject } from '../../../core/docker/api/objects.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
-import { matchesFingerprint, type SecretFingerprints } from '../revisions/secretFingerprints.ts'
-import type { LiveObject } from './readLiveSwarm.ts'
+import { matchesFingerprint, type SecretFingerprints } from '../model/secretFingerprints.ts'
+import type { LiveObject } from '../model/readLiveSwarm.ts'
 
 export interface SecretAccess {
   readonly engine: Engine

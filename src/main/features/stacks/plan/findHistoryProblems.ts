@@ -9,7 +9,7 @@ import { stableStringify } from '../../../../shared/util/json.ts'
 import { findRecreatedSecrets } from '../revisions/recreatedSecrets.ts'
 import { findReplacedBuilds } from '../revisions/revisionImages.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import type { StackTools } from '../stackTools.ts'
+import type { StackTools } from './stackTools.ts'
 import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import type { Planning } from './planningPhases.ts'
 

@@ -8,8 +8,8 @@ import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts
 import { findEligibleNodes } from '../../services/index.ts'
 import { isReplaced, type ProjectOnNode } from '../../../../shared/model/swarm/runningProject.ts'
 import { CONVERT_HINT } from '../../preflight/index.ts'
-import type { NodeInspection } from './inspectNodes.ts'
-import type { LiveNetwork } from './readLiveSwarm.ts'
+import type { NodeInspection } from '../model/inspectNodes.ts'
+import type { LiveNetwork } from '../model/readLiveSwarm.ts'
 
 /** Every Docker engine has these networks, so they need no check. */
 const BUILT_IN_NETWORKS = new Set(['host', 'bridge', 'none', 'default', ''])

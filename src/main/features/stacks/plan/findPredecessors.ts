@@ -6,7 +6,7 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import { canonicalizeSpec, findDrift, mountsOf, serviceFields } from '../../services/index.ts'
-import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
+import { matchesFingerprint } from '../model/secretFingerprints.ts'
 import { loadServices } from '../storageNode/pinStack.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 

@@ -5,8 +5,8 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../../core/state/health/routingMesh.ts'
 import { findEligibleNodes } from '../../services/index.ts'
-import { runsOnce } from '../startOrder/readStartOrder.ts'
-import type { DesiredService } from './pendingPlans.ts'
+import { runsOnce } from '../model/readStartOrder.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
 
 type PlannedService = Pick<DesiredService, 'name' | 'spec'>
 

@@ -8,7 +8,7 @@ import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import { findHeldUpdates, listHeldImages } from './heldImages.ts'
-import { parseLiveService } from './readLiveSwarm.ts'
+import { parseLiveService } from '../model/readLiveSwarm.ts'
 
 const [OLD, NEW] = ['a', 'b'].map((digit) => `@sha256:${digit.repeat(64)}`)
 

@@ -9,7 +9,7 @@ import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts
 import { imageOf, shouldResolveImage } from '../../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
-import type { LookedUpImage } from './lookUpImages.ts'
+import type { LookedUpImage } from '../model/lookUpImages.ts'
 import { toDockerService } from './planServices.ts'
 
 export interface HeldImage {

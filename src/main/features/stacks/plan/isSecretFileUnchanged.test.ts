@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { stub } from '../../../../testing/stub.ts'
-import { createFingerprint, toFileKey } from '../revisions/secretFingerprints.ts'
+import { createFingerprint, toFileKey } from '../model/secretFingerprints.ts'
 import { isSecretFileUnchanged } from './isSecretFileUnchanged.ts'
 
 it.each([

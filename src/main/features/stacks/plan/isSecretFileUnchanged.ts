@@ -1,8 +1,8 @@
 // Compares a secret's file with a version that Docker no longer has, by the fingerprints of earlier deploys.
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import { matchesFingerprint, toFileKey } from '../revisions/secretFingerprints.ts'
-import { collectFingerprints, type FingerprintStore } from '../stackTools.ts'
-import type { LiveSwarm } from './readLiveSwarm.ts'
+import { matchesFingerprint, toFileKey } from '../model/secretFingerprints.ts'
+import { collectFingerprints, type FingerprintStore } from '../revisions/variableStore.ts'
+import type { LiveSwarm } from '../model/readLiveSwarm.ts'
 
 interface FileHistory {
   /** Newest first. */

@@ -3,7 +3,7 @@ import { stackSource } from '../../../../shared/model/swarm/stack.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { keepRotatedSecrets } from './keepRotatedSecrets.ts'
-import { parseLiveObject, parseLiveService } from './readLiveSwarm.ts'
+import { parseLiveObject, parseLiveService } from '../model/readLiveSwarm.ts'
 
 const ofStack = { 'com.docker.stack.namespace': 'shop' }
 const record = (Name: string, spec: object) => ({ ID: Name, Version: { Index: 1 }, Spec: { Name, ...spec } })

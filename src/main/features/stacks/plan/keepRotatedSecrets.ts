@@ -12,7 +12,7 @@ import { engineName, scopedName } from '../../../core/compose/convert/conversion
 import { versionOfLabel } from '../../secrets/index.ts'
 import { declareExternalSecret } from '../files/declareExternalSecret.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
+import type { LiveObject, LiveSwarm } from '../model/readLiveSwarm.ts'
 import { withNameSupport } from './versionConfigsAndSecrets.ts'
 
 /** Determines whether the files themselves have changed a secret. */

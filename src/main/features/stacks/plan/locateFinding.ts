@@ -4,7 +4,7 @@ import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/st
 import { createYamlReader, type YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { mapIn, pairOf, textOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
-import { findLabel, readLabels } from '../composeLabels.ts'
+import { findLabel, readLabels } from '../model/composeLabels.ts'
 
 /** For each code, the keys that may be at fault. The first one that the service sets is used. */
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {

@@ -1,62 +1,19 @@
 // Holds deploy plans while the user reviews them. Plans contain secrets, so they are kept only in memory.
 import type { FieldDigests } from '../../services/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type {
-  NewObjectName,
-  StackPlan,
-  StackRevision,
-  StackSource,
-} from '../../../../shared/model/swarm/stack.ts'
-import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
+import type { StackPlan, StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { NewHostFolder } from '../../../core/actions/newHostFolder.ts'
-import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import type { SecretFingerprints } from '../revisions/secretFingerprints.ts'
-import type { LiveObject, LiveService } from './readLiveSwarm.ts'
+import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import type { SecretFingerprints } from '../model/secretFingerprints.ts'
 import type { FolderUpdate } from '../folders/updateFolder.ts'
-import type { VolumeFill } from './planVolumeFiles.ts'
-import type { ProjectService, ProposedService } from '../../../core/actions/proposal.ts'
-import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+import type { VolumeFill } from '../folders/planVolumeFiles.ts'
+import type { ProjectService } from '../../../core/actions/proposal.ts'
 import type { Replacement } from './replacement.ts'
 import type { ProxySetup } from '../domains/proxySetupStep.ts'
-import type { ImageWork } from '../build/planBuiltImages.ts'
+import type { ImageWork } from '../build/imageWork.ts'
+import { type ServiceChanges, type DesiredObject } from '../model/desiredObjects.ts'
 
-export interface DesiredService extends Pick<
-  ProposedService,
-  'reusesImage' | 'canKeepImage' | 'unfilledVolumes' | 'project' | 'predecessor'
-> {
-  /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
-  readonly defersCredentials?: boolean
-  readonly key: string
-  readonly name: string
-  /** Refers to secrets and configs by name. Their IDs are added during the deploy. */
-  readonly spec: ServiceSpec
-  /** The service at planning time, or null if it did not exist. */
-  readonly live: LiveService | null
-  /** False if the deploy can skip this service. */
-  readonly changes: boolean
-  /** Set for a migration that this deploy does not start. The deploy waits for it only if it is `running`. */
-  readonly migration?: 'running' | 'skipped'
-  /** The image as written in the file, which determines the registry credentials to send. */
-  readonly image: string
-  /** If true, the deploy sends no registry credentials, so the service keeps its current credentials. */
-  readonly keepsLogin?: boolean
-  /** The registry's response, if the image was looked up. */
-  readonly lookup?: ResolvedImage | null
-}
-
-/** A secret or config of the stack. */
-export interface DesiredObject {
-  readonly kind: 'secret' | 'config'
-  readonly name: string
-  readonly body: Json
-  readonly live: LiveObject | null
-  /** `check` means that Docker must verify that the secret's value is unchanged. */
-  readonly verb: 'create' | 'update' | 'check' | 'leave'
-  /** The name to suggest if Docker refuses to change the content. */
-  readonly newName?: NewObjectName
-}
-
-export interface PendingPlan {
+export interface PendingPlan extends ServiceChanges {
   readonly plan: StackPlan
   readonly swarmId: string
   readonly replacement?: Replacement | undefined
@@ -76,7 +33,6 @@ export interface PendingPlan {
   readonly objects: readonly DesiredObject[]
   /** The declared name of each config and secret, by the version that Swarmdeck chose for it. */
   readonly renamedObjects?: ReadonlyMap<string, string> | undefined
-  readonly services: readonly DesiredService[]
   readonly images?: ImageWork
   readonly proxySetup?: ProxySetup | undefined
   /** The domains whose route this deploy adds or moves to another port. */
@@ -86,11 +42,6 @@ export interface PendingPlan {
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]
   readonly folderUpdates?: readonly FolderUpdate[]
-  readonly removed: readonly LiveService[]
-  /** Services that must be removed first because another service takes over their ports. */
-  readonly removedFirst: ReadonlySet<string>
-  /** The removed services that can run until the deploy has succeeded. As with Docker, a plain stack has none. */
-  readonly removedLast?: ReadonlySet<string>
   readonly projectServices?: readonly ProjectService[]
   readonly skipsFiles?: boolean | undefined
   /** A hash of each field of each service. The hashes are used later to detect manual changes. */

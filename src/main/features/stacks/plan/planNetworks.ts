@@ -3,9 +3,10 @@ import type { AddressPool } from '../../../../shared/network/fullNetworks.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { findNodeSubnetConflict, validateSubnets } from '../../../../shared/network/networkValidation.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { getPath, listOf, recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
-import type { LiveNetwork } from './readLiveSwarm.ts'
+import { getPath, recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
+import type { LiveNetwork } from '../model/readLiveSwarm.ts'
 import type { Planned } from './planSecretsAndConfigs.ts'
+import { networkFields, subnetsOf } from '../model/networkFields.ts'
 
 const noRestart = { restarts: false, tasks: 0 } as const
 
@@ -51,9 +52,6 @@ export function planNetworks(
     desired: planned.flatMap(({ request }) => request ?? []),
   }
 }
-
-const subnetsOf = (body: Json): string[] =>
-  listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))
 
 export const toAddressPool = ({ name, body }: StackRequests['networks'][number]): AddressPool => ({
   id: name,
@@ -107,20 +105,6 @@ const networkDiffers = (name: string, differences: readonly string[]): PlanFindi
   item: name,
   place: null,
 })
-
-/** Converts the body of POST /networks/create to name-value pairs that use the Compose file's key names. */
-export function networkFields(body: Json): Array<readonly [string, string]> {
-  const subnets = subnetsOf(body)
-  return [
-    ['driver', textOf(body['Driver']) || 'overlay'],
-    ...(body['Internal'] === true ? ([['internal', 'true']] as const) : []),
-    ...(body['Attachable'] === true ? ([['attachable', 'true']] as const) : []),
-    ...(subnets.length === 0 ? [] : ([['ipam.subnets', subnets.join(', ')]] as const)),
-    ...Object.entries(recordOf(body['Options'])).map(
-      ([key, value]) => [`driver_opts.${key}`, String(value)] as const,
-    ),
-  ]
-}
 
 function networkDifferences(body: Json, live: LiveNetwork): string[] {
   const subnets = subnetsOf(body)

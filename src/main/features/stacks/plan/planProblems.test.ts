@@ -17,11 +17,11 @@ import {
   publishedPorts,
   type PublishedPort,
 } from '../../services/portConflicts.ts'
-import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './readLiveSwarm.ts'
+import { parseLiveObject, type LiveNetwork, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import { planNetworks } from './planNetworks.ts'
 import { findNetworkConflicts, type NetworkContext } from './findNetworkConflicts.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
-import { withCurrentReplicas } from './autoscaledReplicas.ts'
+import { withCurrentReplicas } from '../model/autoscaledReplicas.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 
 beforeAll(startFastClock)

@@ -13,9 +13,9 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { ImageConfig } from '../../images/index.ts'
 import { replicaCount, toPlaceable } from '../../services/index.ts'
-import { runsOnce } from '../startOrder/readStartOrder.ts'
-import type { DesiredService } from './pendingPlans.ts'
-import type { LiveSwarm } from './readLiveSwarm.ts'
+import { runsOnce } from '../model/readStartOrder.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
+import type { LiveSwarm } from '../model/readLiveSwarm.ts'
 
 export type ProjectService = Pick<DesiredService, 'key' | 'name' | 'spec' | 'live'>
 

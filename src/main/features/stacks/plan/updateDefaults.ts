@@ -11,7 +11,7 @@ import type { PlanField } from '../../../../shared/model/swarm/stack.ts'
 import { withTaskSwitchOptions } from '../../../../shared/network/traefikOptions.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { canonicalizeSpec, restartsTasks, serviceFields } from '../../services/index.ts'
-import { networkNames } from './readLiveSwarm.ts'
+import { networkNames } from '../model/readLiveSwarm.ts'
 import { canRunTwice, isSite, needsMountsAlone, type ProjectService, type UpdateFacts } from './sites.ts'
 import {
   containerOf,

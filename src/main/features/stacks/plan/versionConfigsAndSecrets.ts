@@ -18,7 +18,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { versionOfLabel } from '../../secrets/index.ts'
 import { hasSecretValue } from './compareSecretValue.ts'
 import type { Planning } from './planningPhases.ts'
-import type { LiveObject } from './readLiveSwarm.ts'
+import type { LiveObject } from '../model/readLiveSwarm.ts'
 
 /**
  * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the

@@ -1,6 +1,6 @@
 import { selectKeptRevisions } from '../revisions/keptRevisions.ts'
 import { toShareableContent } from '../sharedHistory/shareableContent.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 
 /** Names the variables that a removal deletes from the swarm, and that this installation has only in memory. */
 export async function findUnsavedVariables(

@@ -1,7 +1,7 @@
 // Finds the objects to remove with a stack. Also finds which of them are still used by services outside
 // the stack.
 import { ONE_OFF_LABEL } from '../../../../shared/model/swarm/service.ts'
-import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from '../model/readLiveSwarm.ts'
 
 export interface ObjectInUse {
   /** The object's ID. For a volume, this is its name. */

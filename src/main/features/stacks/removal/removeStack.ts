@@ -8,7 +8,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
+import { readLiveSwarm } from '../model/readLiveSwarm.ts'
 import { planStackRemoval, type StackRemoval } from './planStackRemoval.ts'
 import {
   waitForTasksStep,
@@ -18,7 +18,7 @@ import {
   type RemovalReport,
 } from './stackRemovalSteps.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'

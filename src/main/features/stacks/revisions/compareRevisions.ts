@@ -13,8 +13,8 @@ import {
 } from '../../services/index.ts'
 import { recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { networkFields } from '../plan/planNetworks.ts'
-import { findDesiredVolumes } from '../plan/desiredVolumes.ts'
+import { networkFields } from '../model/networkFields.ts'
+import { findDesiredVolumes } from '../model/desiredVolumes.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 
 /** Convert both revisions with the same API version, so that only changes to the files show up. */

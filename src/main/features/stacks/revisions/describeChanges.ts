@@ -1,8 +1,8 @@
 import { describeBuild, withoutBuildFields } from '../../../../shared/compose/builtImages.ts'
-import type { PlanItem } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanItem, StackPlan } from '../../../../shared/model/swarm/stack.ts'
 import { describeFields, joinFirstFew } from '../../../../shared/services/describeFields.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
-import type { PendingPlan } from '../plan/pendingPlans.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
 
 const PAST_TENSE = { create: 'created', update: 'updated', replace: 'replaced', remove: 'removed' }
 
@@ -27,7 +27,10 @@ export function describeChanges(
 export function describeDeploy({
   plan,
   services,
-}: Pick<PendingPlan, 'plan' | 'services'>): string | undefined {
+}: {
+  readonly plan: StackPlan
+  readonly services: readonly DesiredService[]
+}): string | undefined {
   const build = describeBuild(plan.code)
   const isBuild = ({ name, after }: PlanItem['fields'][number]) => name === 'image' && after === build
   const toKey = (name: string): string => stripStackPrefix(plan.stack, name) ?? name

@@ -3,7 +3,7 @@ import { isBuiltImage, parseBuiltImage } from '../../../../shared/apps/localImag
 import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
-import { readLiveSwarm, type LiveSwarm } from '../plan/readLiveSwarm.ts'
+import { readLiveSwarm, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import { selectKeptRevisions } from './keptRevisions.ts'
 import { findLiveMarks } from './liveMarks.ts'
 import { findPreviousRelease } from './previousRelease.ts'

@@ -6,7 +6,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { RevisionTable, StoredRevision } from './revisionTable.ts'
-import type { VariableStore } from '../stackTools.ts'
+import type { VariableStore } from './variableStore.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { toStackRequests } from './compareRevisions.ts'
 

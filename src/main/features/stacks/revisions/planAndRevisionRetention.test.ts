@@ -4,7 +4,7 @@ import { openMemoryDatabase } from '../../../core/store/database.ts'
 import { PendingPlans, type PendingPlan } from '../plan/pendingPlans.ts'
 import { revisionTable, type RevisionDocument } from './revisionTable.ts'
 import { toStoredSource, withoutSecrets } from './stripSecretsFromFiles.ts'
-import { createVariableStore } from '../stackTools.ts'
+import { createVariableStore } from './variableStore.ts'
 
 const pendingPlan = (id: string): PendingPlan => ({
   plan: {

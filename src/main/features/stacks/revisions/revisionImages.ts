@@ -6,7 +6,7 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { ImageUse } from '../../../core/store/imageUsageStore.ts'
 import { digestsOf, serviceFields, type FieldDigests } from '../../services/index.ts'
-import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { LiveSwarm } from '../model/readLiveSwarm.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 const imagePath = ['TaskTemplate', 'ContainerSpec', 'Image'] as const

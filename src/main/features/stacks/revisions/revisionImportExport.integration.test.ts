@@ -5,7 +5,7 @@ import { Secrets } from '../../../core/store/secrets.ts'
 import { importRevisions } from './revisionImportExport.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { revisionTable } from './revisionTable.ts'
-import { createFingerprintStore, createVariableStore } from '../stackTools.ts'
+import { createFingerprintStore, createVariableStore } from './variableStore.ts'
 
 function createStores() {
   const database = openMemoryDatabase()

@@ -2,11 +2,15 @@
 // decrypted on export and encrypted again on import.
 import { AppError } from '../../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../../shared/state/alwaysOn.ts'
-import { revisionDocument, type StoredRevision } from './revisionTable.ts'
-import type { StackTools } from '../stackTools.ts'
+import { revisionDocument, type StoredRevision, type RevisionTable } from './revisionTable.ts'
+import type { FingerprintStore, VariableStore } from './variableStore.ts'
 import { getSavedVariables } from './inheritedVariables.ts'
 
-export type StackStores = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
+export interface StackStores {
+  readonly revisions: RevisionTable
+  readonly variables: VariableStore
+  readonly marks: FingerprintStore
+}
 
 /** The result contains unencrypted secrets. Only send it to the Swarmdeck instance that imports it. */
 export const exportRevision = (

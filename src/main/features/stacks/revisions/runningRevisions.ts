@@ -2,8 +2,8 @@
 // services of a stack can be on different revisions.
 import { canonicalizeSpec, findDrift, serviceFields, type FieldDigests } from '../../services/index.ts'
 import { toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
-import { networkNames, type LiveSwarm } from '../plan/readLiveSwarm.ts'
-import { isAutoscaled, type AutoscaledServices } from '../plan/autoscaledReplicas.ts'
+import { networkNames, type LiveSwarm } from '../model/readLiveSwarm.ts'
+import { isAutoscaled, type AutoscaledServices } from '../model/autoscaledReplicas.ts'
 import type { StoredRevision } from './revisionTable.ts'
 
 export interface ServiceRevision {

@@ -5,7 +5,7 @@ import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { WorkTracker } from '../../../core/jobs/runningWork.ts'
 import { openMemoryDatabase } from '../../../core/store/database.ts'
 import { revisionTable } from '../revisions/revisionTable.ts'
-import { createFingerprintStore, createVariableStore } from '../stackTools.ts'
+import { createFingerprintStore, createVariableStore } from '../revisions/variableStore.ts'
 import { toKey } from './recordFormat.ts'
 import { SwarmHistory } from './sharedHistory.ts'
 

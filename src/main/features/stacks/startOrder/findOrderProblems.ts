@@ -3,9 +3,9 @@ import { AFTER_LABEL, findCycle } from '../../../../shared/compose/startOrder.ts
 import { isJob, RUN_ONCE_LABEL, runsToCompletion } from '../../../../shared/model/swarm/service.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
-import { findPortOwners } from '../deploy/movePublishedPort.ts'
-import type { DesiredService } from '../plan/pendingPlans.ts'
-import { readDependencies } from './readStartOrder.ts'
+import { findPortOwners } from './movePublishedPort.ts'
+import type { DesiredService } from '../model/desiredObjects.ts'
+import { readDependencies } from '../model/readStartOrder.ts'
 
 const toError = (item: string, message: string, hint: string): PlanFinding => ({
   severity: 'error',

@@ -2,11 +2,11 @@
 import { findCycle } from '../../../../shared/compose/startOrder.ts'
 import type { Gate, Step } from '../../../core/actions/steps.ts'
 import { findReplacedServers } from '../../preflight/index.ts'
-import { findPortOwners, groupInPortOrder } from '../deploy/movePublishedPort.ts'
-import type { DesiredService, PendingPlan } from '../plan/pendingPlans.ts'
-import { readStartOrder, toGates } from './readStartOrder.ts'
+import { findPortOwners, groupInPortOrder } from './movePublishedPort.ts'
+import type { ServiceChanges, DesiredService } from '../model/desiredObjects.ts'
+import { readStartOrder, toGates } from '../model/readStartOrder.ts'
 
-export function orderSteps({ services, ...pending }: PendingPlan) {
+export function orderSteps({ services, ...pending }: ServiceChanges) {
   const order = readStartOrder(services.map(({ spec }) => spec))
   const changed = services.filter(({ changes }) => changes)
   const replacedServers = findReplacedServers(pending.removed, changed)

@@ -8,9 +8,9 @@ import type { StepProgress } from '../../../core/actions/steps.ts'
 import { CONNECTION_TIMEOUT_MS, formatTimeout, JOB_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { newestPerSlot } from '../../../core/state/taskOrder.ts'
-import type { PendingPlan } from '../plan/pendingPlans.ts'
-import type { LiveService } from '../plan/readLiveSwarm.ts'
-import { findMigrations, readStartOrder, runsOnce } from './readStartOrder.ts'
+import type { ServiceChanges } from '../model/desiredObjects.ts'
+import type { LiveService } from '../model/readLiveSwarm.ts'
+import { findMigrations, readStartOrder, runsOnce } from '../model/readStartOrder.ts'
 
 const POLL_INTERVAL_MS = 1000
 
@@ -20,7 +20,7 @@ const POLL_INTERVAL_MS = 1000
  * @param waitReasons receives what each service is waiting for
  */
 export function createMigrationWait(
-  { services, removed }: Pick<PendingPlan, 'services' | 'removed'>,
+  { services, removed }: Pick<ServiceChanges, 'services' | 'removed'>,
   waitReasons: Map<string, string>,
 ) {
   const live = [...services.flatMap((each) => each.live ?? []), ...removed]

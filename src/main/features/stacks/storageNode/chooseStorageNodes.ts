@@ -9,8 +9,8 @@ import { hasRoom, hostPortsOf, loadsOf } from '../../../../shared/swarm/placemen
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { constraintFor, replicaCount, summarizeSpec, toPlaceable } from '../../services/index.ts'
-import type { NodeInspection, NodeQuery } from '../plan/inspectNodes.ts'
-import { findLocalMounts } from './dataMounts.ts'
+import type { NodeInspection, NodeQuery } from '../model/inspectNodes.ts'
+import { findLocalMounts } from '../model/dataMounts.ts'
 import { rankNodes, type NodeFacts, type RankedNode } from './rankNodes.ts'
 import {
   constraintsOf,
@@ -18,7 +18,7 @@ import {
   type PlannedService,
   type StorageGroup,
   type StorageState,
-} from './storageGroups.ts'
+} from '../model/storageGroups.ts'
 
 export interface StorageDeps {
   readonly state: StorageState

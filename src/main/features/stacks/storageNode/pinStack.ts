@@ -2,7 +2,7 @@
 import { addConstraint, addConstraints } from '../../../../shared/compose/addConstraint.ts'
 import type { PlanFinding, StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { LiveSwarm } from '../model/readLiveSwarm.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { loadStackRequests, toStackRequests } from '../revisions/compareRevisions.ts'
 import { chooseStorageNodes, storageWarning, type StorageDeps } from './chooseStorageNodes.ts'
@@ -18,7 +18,7 @@ import { isPinned, namesNode, ownConstraints } from '../../../../shared/swarm/da
 import type { Json } from '../../../../shared/util/json.ts'
 import { replicaCount, summarizeSpec } from '../../services/index.ts'
 import { listPins, withoutPins } from '../files/translateProject.ts'
-import { constraintsOf, findStorageGroups, type StorageState } from './storageGroups.ts'
+import { constraintsOf, findStorageGroups, type StorageState } from '../model/storageGroups.ts'
 
 interface PinRequest {
   readonly stack: string

@@ -13,9 +13,9 @@ import { withPath } from '../../../../shared/util/json.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 import { mountsOf, replicaCount, toPlaceable } from '../../services/index.ts'
-import type { NodeInspection } from '../plan/inspectNodes.ts'
-import { findCopy, type Copy } from './dataMounts.ts'
-import type { PlannedService, StorageGroup } from './storageGroups.ts'
+import type { NodeInspection } from '../model/inspectNodes.ts'
+import { findCopy, type Copy } from '../model/dataMounts.ts'
+import type { PlannedService, StorageGroup } from '../model/storageGroups.ts'
 
 export interface NodeFacts {
   readonly nodes: readonly SwarmNode[]

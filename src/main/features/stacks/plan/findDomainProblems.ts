@@ -1,0 +1,76 @@
+// Checks the routes of a project's services, and describes the ones that change.
+import type { ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { proxyNetwork, takesWebPort } from '../../../../shared/network/proxyService.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { applyRoutes } from '../../../core/compose/projectRoutes.ts'
+import type { Planning } from './planningPhases.ts'
+
+export const domainFinding = (
+  severity: PlanFinding['severity'],
+  message: string,
+  hint = '',
+): PlanFinding => ({
+  severity,
+  code: 'plan.domain',
+  message,
+  hint,
+  item: null,
+  place: null,
+})
+
+export function findDomainProblems(
+  { file }: Planning,
+  routes: ProjectRoutes,
+  stored: ProjectRoutes,
+): PlanFinding[] {
+  const ownProxy = applyRoutes(file, routes).services.find(({ ports }) =>
+    ports?.some(({ published, protocol }) => protocol !== 'udp' && takesWebPort(published)),
+  )
+  if (ownProxy !== undefined)
+    return [
+      domainFinding(
+        'error',
+        `The project has its own proxy: ${ownProxy.name} publishes port 80 or 443, which Traefik needs.`,
+        `Set the domain in the configuration of ${ownProxy.name}, or remove its published ports.`,
+      ),
+    ]
+  return file.services.flatMap(({ name, ports = [], deploy, networks }) => {
+    const route = Object.hasOwn(routes, name) ? routes[name] : undefined
+    if (route === undefined) return []
+    const { domains, port } = route
+    const added = domains.filter((each) => !stored[name]?.domains.includes(each))
+    const refuse = (message: string, hint: string) => domainFinding('error', message, hint)
+    if (Object.keys(deploy?.labels ?? {}).some((key) => /^traefik\.http\.(routers|services)\./i.test(key)))
+      return refuse(`${name} has its own Traefik labels.`, 'Set the domain in those labels, or remove them.')
+    if (Object.keys(networks ?? {}).some((key) => (file.networks[key]?.name ?? key) === 'host'))
+      return refuse(`${name} uses the node’s network, so it cannot join Traefik’s.`, 'Remove “network_mode”.')
+    if (port === 0)
+      return refuse(
+        `The port of ${name} is unknown.`,
+        `Add “expose” to ${name}, with the port that it listens on.`,
+      )
+    if (added.length === 0 && stored[name]?.port === port) return []
+    const closed = ports.filter((each) => each.target === port && each.protocol !== 'udp')
+    const closes = closed.length > 0 && stored[name]?.port !== port
+    const message = `Traefik will route ${formatList(domains)} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.`
+    const isForeign = route.network !== '' && route.network !== proxyNetwork.name
+    const taken = ports.filter(
+      (each) => each.target !== port && each.protocol !== 'udp' && takesWebPort(each.published),
+    )
+    return [
+      domainFinding(
+        'note',
+        message,
+        isForeign ? `${name} will be on Traefik’s network ${route.network}.` : '',
+      ),
+      ...(stored[name] ? [] : taken).map(({ published }) =>
+        domainFinding(
+          'warning',
+          `${name} will no longer publish port ${published}, because Traefik needs it.`,
+          `Traefik handles HTTPS, so ${name} must not redirect to HTTPS itself.`,
+        ),
+      ),
+    ]
+  })
+}
