@@ -42,7 +42,7 @@ export class MoveFixture extends MemorySwarm {
     const open = { route: { kind: 'direct' }, close: this.closeTransfer }
     vi.spyOn(transfer, 'openTransfer').mockImplementation(vi.fn().mockResolvedValue(open))
     vi.spyOn(volumeShell, 'openVolumeShell').mockImplementation(async (_, options) => {
-      const { name, hostname, mounts, labels } = options
+      const { name = '', hostname, mounts, labels } = options
       const node = nodeOf(hostname)
       if (node.containers.has(name)) throw new DockerApiError(409, 'the name is in use')
       node.addContainer(name, mounts, 'running', labels)
@@ -52,7 +52,8 @@ export class MoveFixture extends MemorySwarm {
         yield Buffer.from(outputs[command.at(-1)?.split('-').at(-1) ?? ''] ?? '')
         return { code: 0, stderr: '' }
       }
-      return { image: 'helper', shell: { label: name, container: name, hasSessionLimit: true, exec } }
+      const shell = { label: name, container: name, hasSessionLimit: true, exec }
+      return { id: name, image: 'helper', shell, [Symbol.asyncDispose]: async () => {} }
     })
     this.resolve.mockImplementation(async ({ host }, requested) => {
       const info = nodeOf(host.address).paths.get(requested)

@@ -3,27 +3,21 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { formatTimeout, RETRY_TIMEOUT_MS } from '../jobs/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
-import { inspectContainer, controlContainer, readContainerLogs } from '../docker/api/containers.ts'
+import { inspectContainer, readContainerLogs } from '../docker/api/containers.ts'
 import type { Host } from '../hosts/host.ts'
-import type { RegistryAuthProvider } from '../images/credentials.ts'
-import { removeContainer, createContainer } from './createContainer.ts'
+import { startHelper, type HelperOptions } from './startHelper.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
 import { isTransientError } from '../jobs/retryPolicy.ts'
 
-interface Job {
-  /** Names the job in error messages. */
-  readonly about: string
+interface Job extends Omit<HelperOptions, 'needs'> {
   /** Progress text, such as `Copying data to data-2`. */
   readonly description: string
-  readonly logins: RegistryAuthProvider
 }
 
 const POLL_INTERVAL_MS = 500
-const REMOVE_TIMEOUT_MS = 20_000
 /** Deliberately long: copying a large volume can take days, and a timeout would discard the copied data. */
 const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
 const inspectSchema = z.object({
@@ -31,61 +25,53 @@ const inspectSchema = z.object({
 })
 
 /**
- * Creates and starts a container, waits for it to exit, and always removes it afterward. `body` should
- * request a TTY, so that Docker returns the logs as plain text.
+ * Starts a helper, waits for it to exit, and always removes it afterward.
  * @returns the exit code as `status`. If it is not 0, `output` holds the last log lines, joined by `; `.
  * @throws AppError `image.unresolved` or `timeout`. Docker API errors and the signal's abort
  * reason are passed on.
  */
 export async function* runContainer(
   host: Host,
-  body: Parameters<typeof createContainer>[1],
-  { about, description, logins }: Job,
+  { description, ...job }: Job,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, { readonly status: number; readonly output: string }> {
-  const id = await createContainer(await host.engine(signal), body, { about, logins }, signal)
-  try {
-    await controlContainer(await host.engine(signal), id, 'start', signal, { about })
-    let unreachableSince: number | null = null
-    const startedAt = Date.now()
-    await pause(POLL_INTERVAL_MS, signal)
-    for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
-      let response: unknown
-      try {
-        response = await inspectContainer(await host.engine(signal), id, signal, { about, noTimeout: true })
-      } catch (error) {
-        signal.throwIfAborted()
-        // Keep polling after a connection error, because the container continues to run on the node.
-        if (!isTransientError(error)) throw error
-        if (unreachableSince === null) yield { detail: `${description}; waiting for ${host.address}` }
-        unreachableSince ??= Date.now()
-        if (Date.now() - unreachableSince > RETRY_TIMEOUT_MS) throw error
-        continue
-      }
-      if (unreachableSince !== null) yield { detail: description }
-      unreachableSince = null
-      const { State } = parseRecord(inspectSchema, response, about)
-      if (State.Status !== 'exited' && State.Status !== 'dead') {
-        if (attempt.elapsedMs() <= RUN_TIMEOUT_MS) continue
-        const limit = formatTimeout(RUN_TIMEOUT_MS)
-        throw new AppError(
-          'timeout',
-          `The helper container for ${about} on ${host.address} did not finish within ${limit}.`,
-        )
-      }
-      const status = State.ExitCode ?? 0
-      return { status, output: status === 0 ? '' : await readLogTail(host, id, signal) }
-    }
-    throw signal.reason
-  } finally {
-    const cleanupSignal = abortAfter(REMOVE_TIMEOUT_MS)
+  // With a TTY, Docker returns the logs as plain text.
+  const config = { ...job.config, Tty: true }
+  const hostConfig = { ...job.hostConfig, LogConfig: { Type: 'json-file' } }
+  const options = { ...job, config, hostConfig, needs: 'command', afterCrash: 'letFinish' } as const
+  await using helper = await startHelper(host, options, signal)
+  const [{ id }, { about }] = [helper, job]
+  let unreachableSince: number | null = null
+  const startedAt = Date.now()
+  await pause(POLL_INTERVAL_MS, signal)
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
+    let response: unknown
     try {
-      await removeContainer(await host.engine(cleanupSignal), id, cleanupSignal)
-    } catch {
-      // Ignore cleanup errors. If the leftover container later blocks the removal of a volume, Docker's error
-      // message will identify the container.
+      response = await inspectContainer(await host.engine(signal), id, signal, { about, noTimeout: true })
+    } catch (error) {
+      signal.throwIfAborted()
+      // Keep polling after a connection error, because the container continues to run on the node.
+      if (!isTransientError(error)) throw error
+      if (unreachableSince === null) yield { detail: `${description}; waiting for ${host.address}` }
+      unreachableSince ??= Date.now()
+      if (Date.now() - unreachableSince > RETRY_TIMEOUT_MS) throw error
+      continue
     }
+    if (unreachableSince !== null) yield { detail: description }
+    unreachableSince = null
+    const { State } = parseRecord(inspectSchema, response, about)
+    if (State.Status !== 'exited' && State.Status !== 'dead') {
+      if (attempt.elapsedMs() <= RUN_TIMEOUT_MS) continue
+      const limit = formatTimeout(RUN_TIMEOUT_MS)
+      throw new AppError(
+        'timeout',
+        `The helper container for ${about} on ${host.address} did not finish within ${limit}.`,
+      )
+    }
+    const status = State.ExitCode ?? 0
+    return { status, output: status === 0 ? '' : await readLogTail(host, id, signal) }
   }
+  throw signal.reason
 }
 
 async function readLogTail(host: Host, id: string, signal: AbortSignal): Promise<string> {

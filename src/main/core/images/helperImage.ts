@@ -3,10 +3,11 @@
 import { z } from 'zod'
 import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Engine } from '../docker/engine.ts'
-import { list, parseRecord } from '../docker/fieldSchemas.ts'
+import { list, numberOrZero, parseRecord } from '../docker/fieldSchemas.ts'
 import { listImages } from '../docker/api/images.ts'
 
 const imageRecord = z.object({ RepoTags: list(z.string()) })
+const sizeRecord = z.object({ Id: z.string(), Size: numberOrZero })
 const SMALL_IMAGE = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const OFFICIAL_SMALL_IMAGE = /^(?:busybox|alpine):/
 
@@ -37,3 +38,11 @@ export async function findHelperImage(
  */
 export const findOfficialHelperImage = (engine: Engine, signal: AbortSignal): Promise<string> =>
   findOnNode(engine, OFFICIAL_SMALL_IMAGE, signal)
+
+/** Returns the IDs of the node's images, smallest first. */
+export async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
+  return (await listImages(engine, signal))
+    .map((raw) => parseRecord(sizeRecord, raw, 'an image'))
+    .sort((a, b) => a.Size - b.Size)
+    .map(({ Id }) => Id)
+}

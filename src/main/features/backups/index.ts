@@ -38,7 +38,6 @@ export {
 export type { SavedMount } from './clusterDefinitions/savedMounts.ts'
 export { findScriptImage } from './scriptImage.ts'
 export { verifyServicesStep } from './restore/verifyRestore.ts'
-export { cleanUpScratch } from '../storage/index.ts'
 export { withTransferProgress } from './transferProgress.ts'
 
 /** The name of the demo cluster's only backup destination, which is a temporary folder. */

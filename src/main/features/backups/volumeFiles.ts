@@ -1,31 +1,17 @@
 // Reads a volume's files as a tar archive, through a helper container that mounts the volume. The
 // container is never started, so it can use any image.
 import { posix } from 'node:path'
-import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools, ContainerPause } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { listImages } from '../../core/docker/api/images.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
 import { readContainerArchive } from '../../core/docker/api/containers.ts'
-import { createContainer } from '../../core/containers/createContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import {
-  inspectVolume,
-  pauseContainer,
-  removeScratch,
-  unpauseCommand,
-  unpauseContainer,
-  scratchLabels,
-  createScratchName,
-} from '../storage/index.ts'
+import { inspectVolume } from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from '../../core/transfer/compressOnNode.ts'
 import {
   compressStream,
@@ -34,6 +20,14 @@ import {
   batchChunks,
   inspectZstdStream,
 } from '../../core/transfer/compression.ts'
+import {
+  pauseContainer,
+  removeScratch,
+  unpauseCommand,
+  unpauseContainer,
+  pausedLabel,
+} from '../../core/containers/scratchContainers.ts'
+import { startHelper } from '../../core/containers/startHelper.ts'
 import { fileChangedError } from './readErrors.ts'
 import { scheduleUnpause } from './create/scheduleUnpause.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
@@ -96,11 +90,8 @@ export async function* withMountedVolume(
   const paused = containers.map(({ id }) => id)
   const engine = await host.engine(signal)
   await assertVolumeExists(engine, volume, signal)
-  const helperId = await createHelperContainer(
-    engine,
-    { volume, hidden, readOnly: true, paused, logins: tools.logins },
-    signal,
-  )
+  const mount = { volume, hidden, readOnly: true, paused, logins: tools.logins }
+  const { id: helperId } = await mountVolume(engine, mount, signal)
   let mayBePaused = false
   try {
     if (pauseLimitMs !== undefined && paused.length > 0)
@@ -242,8 +233,8 @@ const TAR_BLOCK_BYTES = 512
 /** A tar archive ends with two empty blocks. */
 const TAR_END_BYTES = 2 * TAR_BLOCK_BYTES
 
-interface HelperOptions extends Pick<ReadOptions, 'hidden'> {
-  readonly paused: readonly string[]
+interface MountOptions extends Pick<ReadOptions, 'hidden'> {
+  readonly paused?: readonly string[]
   readonly logins: RegistryAuthProvider
   readonly volume: string | null
   readonly readOnly: boolean
@@ -254,7 +245,7 @@ export function volumeMounts({
   volume,
   hidden = [],
   readOnly,
-}: Omit<HelperOptions, 'paused' | 'logins'>): Array<{ readonly Type: string } & Record<string, unknown>> {
+}: Omit<MountOptions, 'paused' | 'logins'>): Array<{ readonly Type: string } & Record<string, unknown>> {
   if (volume === null) return []
   const volumeMount = { Type: 'volume', VolumeOptions: { NoCopy: true } }
   return [
@@ -276,43 +267,17 @@ export const explainMissingPath = (error: unknown, path: string): unknown =>
       })
     : error
 
-export async function createHelperContainer(
+/** Creates a helper that has the volume or host path at `/volume`. */
+export function mountVolume(
   engine: Engine,
-  options: HelperOptions,
+  { paused = [], logins, ...data }: MountOptions,
   signal: AbortSignal,
-): Promise<string> {
-  const { volume, paused, logins } = options
-  const body = {
-    Entrypoint: ['none'],
-    Labels: scratchLabels(paused),
-    HostConfig: { NetworkMode: 'none', Mounts: volumeMounts(options) },
-  }
-  const create = (image: string): Promise<string> =>
-    createContainer(
-      engine,
-      { ...body, Image: image },
-      { about: `volume ${volume ?? ''}`, logins, name: createScratchName() },
-      signal,
-    )
-  for (const id of await listImagesBySize(engine, signal)) {
-    try {
-      return await create(id)
-    } catch (error) {
-      const explained = explainMissingPath(error, volume ?? '')
-      if (explained !== error) throw explained
-      // The containerd store also lists images that have no layers for the node's platform.
-      if (!isNotFound(error)) throw error
-    }
-  }
-  return create(HELPER_IMAGE)
-}
-
-const imageRecord = z.object({ Id: z.string(), Size: numberOrZero })
-
-/** Returns the IDs of the node's images, smallest first. */
-export async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
-  return (await listImages(engine, signal))
-    .map((raw) => parseRecord(imageRecord, raw, 'an image'))
-    .sort((a, b) => a.Size - b.Size)
-    .map(({ Id }) => Id)
+) {
+  const [mounts, about] = [volumeMounts(data), `volume ${data.volume ?? ''}`]
+  const labels: Record<string, string> = paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }
+  return startHelper(
+    engine,
+    { purpose: 'backup', needs: 'files', mounts, labels, about, logins },
+    signal,
+  ).catch((error: unknown) => Promise.reject(explainMissingPath(error, data.volume ?? '')))
 }

@@ -2,33 +2,26 @@
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
-import { removeContainer } from '../../core/containers/createContainer.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { describeFileFailure } from '../storage/index.ts'
-import { createHelperContainer } from './volumeFiles.ts'
+import { mountVolume } from './volumeFiles.ts'
 
-const REMOVE_TIMEOUT_MS = 20_000
-
-/** Extracts a tar archive into a volume. If `volume` is null, the files are extracted and then discarded. */
+/** Extracts a tar archive into a volume, or a folder in it. Without a target, the files are then discarded. */
 export async function writeFiles(
   engine: Engine,
-  volume: string | null,
+  target: { readonly volume: string; readonly folder: string | null } | null,
   { data, logins }: { readonly data: AsyncIterable<Uint8Array>; readonly logins: RegistryAuthProvider },
   signal: AbortSignal,
 ): Promise<void> {
-  const helperId = await createHelperContainer(
+  const { volume = null, folder = null } = target ?? {}
+  await using helper = await mountVolume(engine, { volume, readOnly: false, logins }, signal)
+  await putFiles(
     engine,
-    { volume, readOnly: false, paused: [], logins },
+    { container: helper.id, path: folder === null ? '/' : `/volume/${folder}`, data },
     signal,
   )
-  try {
-    await putFiles(engine, { container: helperId, path: '/', data }, signal)
-  } finally {
-    await removeContainer(engine, helperId, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {})
-  }
 }
 
 /** Extracts a tar archive into a container. Errors from `data` and from Docker are passed on. */

@@ -3,7 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import * as backups from '../backups/index.ts'
-import * as scratchContainers from '../storage/replaceData/scratchContainers.ts'
+import * as scratchContainers from '../../core/containers/scratchContainers.ts'
 import { copyDatabase } from './copyDatabase.ts'
 
 it.each([

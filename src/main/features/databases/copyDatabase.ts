@@ -9,11 +9,11 @@ import {
   dumpDatabase,
   loadDatabase,
   readServerConfig,
-  cleanUpScratch,
   withTransferProgress,
   type NewServer,
 } from '../backups/index.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { cleanUpScratch } from '../../core/containers/scratchContainers.ts'
 import type { RunningContainer } from './findDatabase.ts'
 
 /** Returns a summary of the loaded data, such as `1 database, 42 tables`. Throws if the dump or the load fails. */

@@ -1,9 +1,7 @@
 // A temporary container that mounts a volume or host path. It exits unless Swarmdeck renews its lease, and Docker
 // then removes it.
-import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
-import { createContainer } from '../../core/containers/createContainer.ts'
 import {
   FILE_HELPER_LABEL,
   removeFileHelper,
@@ -15,8 +13,8 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { findOfficialHelperImage } from '../../core/images/helperImage.ts'
 import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountFailure.ts'
+import { createHelper } from '../../core/containers/startHelper.ts'
 import { assertNotCopying, assertNotRestoring, LOCK_SCRIPT } from '../storage/index.ts'
 import type { DataSource } from './dataSource.ts'
 import { notRespondingError } from './runFileScript.ts'
@@ -48,27 +46,30 @@ interface HelperOptions {
   readonly logins: RegistryAuthProvider
 }
 
-const toBody = (Image: string, { mount, fileName }: DataSource, mode: AccessMode) => ({
-  Image,
-  User: '0',
-  Entrypoint: ['sh', '-c', MAIN_SCRIPT, 'swarmdeck-files', RENEWAL_FILE, String(EXPIRY_SECONDS)],
-  Labels: { [FILE_HELPER_LABEL]: mode },
-  Healthcheck: { Test: ['NONE'] },
-  StopSignal: 'SIGKILL',
-  HostConfig: {
-    AutoRemove: true,
-    Init: false,
-    NetworkMode: 'none',
-    LogConfig: { Type: 'none' },
-    ReadonlyRootfs: true,
-    CapDrop: ['ALL'],
-    CapAdd: ['DAC_OVERRIDE', ...(mode === 'write' ? ['CHOWN', 'FOWNER', 'FSETID', 'KILL'] : [])],
-    // With SELinux, the files would otherwise be unreadable or have to be relabeled.
-    SecurityOpt: ['no-new-privileges', 'label=disable'],
-    ...(mount.Type === 'bind' && { UsernsMode: 'host' }),
-    Mounts: [{ ...mount, Target: fileName ? `${HELPER_ROOT}/${fileName}` : HELPER_ROOT }],
-  },
-})
+const toOptions = ({ mount, fileName }: DataSource, mode: AccessMode) =>
+  ({
+    purpose: 'files',
+    needs: 'command',
+    afterCrash: 'letFinish',
+    labels: { [FILE_HELPER_LABEL]: mode },
+    config: {
+      User: '0',
+      Entrypoint: ['sh', '-c', MAIN_SCRIPT, 'swarmdeck-files', RENEWAL_FILE, String(EXPIRY_SECONDS)],
+      StopSignal: 'SIGKILL',
+    },
+    hostConfig: {
+      AutoRemove: true,
+      Init: false,
+      LogConfig: { Type: 'none' },
+      ReadonlyRootfs: true,
+      CapDrop: ['ALL'],
+      CapAdd: ['DAC_OVERRIDE', ...(mode === 'write' ? ['CHOWN', 'FOWNER', 'FSETID', 'KILL'] : [])],
+      // With SELinux, the files would otherwise be unreadable or have to be relabeled.
+      SecurityOpt: ['no-new-privileges', 'label=disable'],
+      ...(mount.Type === 'bind' && { UsernsMode: 'host' }),
+      Mounts: [{ ...mount, Target: fileName ? `${HELPER_ROOT}/${fileName}` : HELPER_ROOT }],
+    },
+  }) as const
 
 /** The caller must call `hold`. */
 export async function startHelperContainer(
@@ -88,11 +89,9 @@ export async function startHelperContainer(
   void tryRequest((current, limit) =>
     removePassiveFileHelpers(current, { status: ['created'] }, limit, Date.now() - NEVER_STARTED_AFTER_MS),
   )
-  const body = toBody(await findOfficialHelperImage(engine, signal), source, mode)
-  const name = `swarmdeck-files-${randomBytes(6).toString('hex')}`
-  const id = await createContainer(engine, body, { about, logins, name }, signal).catch((error: unknown) => {
-    throw explainFailure(error, about, body.Image)
-  })
+  const { id } = await createHelper(engine, { ...toOptions(source, mode), about, logins }, signal).catch(
+    (error: unknown) => Promise.reject(explainFailure(error, about)),
+  )
   const remove = () => tryRequest((current, limit) => removeFileHelper(current, id, limit))
   const deadline = withTimeout(signal, START_TIMEOUT_MS)
   try {
@@ -104,7 +103,7 @@ export async function startHelperContainer(
     // The removal blocks for as long as Docker waits for a file server.
     void remove()
     if (deadline.aborted && !signal.aborted) throw notRespondingError({ name: source.name, node })
-    throw explainFailure(error, about, body.Image)
+    throw explainFailure(error, about)
   }
   const renew = (current: Engine, limit: AbortSignal) =>
     execInContainer(current, id, ['sh', '-c', `: >${RENEWAL_FILE}`], { signal: limit })
@@ -123,12 +122,9 @@ export async function startHelperContainer(
 }
 
 /** Drops the cause, because Docker's mount errors quote a share's password. */
-function explainFailure(error: unknown, about: string, image: string): AppError {
+function explainFailure(error: unknown, about: string): AppError {
   const { code, message, hint } = toAppError(error, about)
   const failure = parseMountFailure(message)
   if (failure !== null) return new AppError('volume.mountFailed', `Cannot open ${about}: ${failure.cause}.`)
-  const offlineHint = `If the node cannot reach Docker Hub, load BusyBox on it and tag the image as ${image}.`
-  return new AppError(code, withoutMountPasswords(message), {
-    hint: code === 'image.unresolved' ? offlineHint : hint,
-  })
+  return new AppError(code, withoutMountPasswords(message), { hint })
 }

@@ -1,12 +1,11 @@
 // Detects which kinds of health check an image supports.
 import { z } from 'zod'
-import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
-import { deleteContainer, createContainerWithoutPull } from '../../core/docker/api/containers.ts'
 import { list, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { statPath } from '../../core/containers/statPath.ts'
+import { startHelper } from '../../core/containers/startHelper.ts'
 
 export interface ImageCapabilities {
   readonly hasShell: boolean
@@ -14,7 +13,6 @@ export interface ImageCapabilities {
   readonly hasCheck: boolean
 }
 
-const REMOVE_TIMEOUT_MS = 20_000
 const words = list(z.string())
 const healthCheck = z.object({
   Test: words,
@@ -36,15 +34,10 @@ export async function readImageConfig(engine: Engine, image: string, signal: Abo
 
 /** Creates a temporary container from the image, which is never started. */
 export async function detectShell(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
-  const about = `image ${image}`
-  const body = { Image: image, Entrypoint: ['/bin/sh'] }
-  const id = await createContainerWithoutPull(engine, body, signal, { about })
-  try {
-    const container = { name: image, node: '', id, isRunning: false, engine }
-    return (await orNull(statPath(container, '/bin/sh', signal))) !== null
-  } finally {
-    await deleteContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS), { v: true, about })
-  }
+  const options = { image, about: `image ${image}`, logins: null }
+  await using helper = await startHelper(engine, { ...options, purpose: 'check', needs: 'files' }, signal)
+  const container = { name: image, node: '', id: helper.id, isRunning: false, engine }
+  return (await orNull(statPath(container, '/bin/sh', signal))) !== null
 }
 
 export async function detectImageCapabilities(

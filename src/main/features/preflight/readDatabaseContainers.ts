@@ -11,7 +11,8 @@ import { listVolumes } from '../../core/docker/api/volumes.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { labelMap, list, numberOrZero, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { orNull } from '../../core/docker/notFound.ts'
-import { isScratch, listVolumeContainers } from '../storage/index.ts'
+import { isScratch } from '../../core/containers/scratchContainers.ts'
+import { listVolumeContainers } from '../storage/index.ts'
 import {
   findDatabaseServer,
   locateFile,

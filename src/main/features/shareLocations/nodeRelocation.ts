@@ -11,13 +11,12 @@ import { runAsRootIfPossible } from '../../core/hosts/runAsRootIfPossible.ts'
 import { findOfficialHelperImage } from '../../core/images/helperImage.ts'
 import { retry, waitUntil } from '../../core/jobs/waitUntil.ts'
 import { checkShareMounts, SHARE_CHECK_TIMEOUT_MS } from '../../core/state/health/shareMounts.ts'
+import { cleanUpScratch, isScratch } from '../../core/containers/scratchContainers.ts'
 import {
   checkShareMount,
-  cleanUpScratch,
   containerRunner,
   createVolume,
   inspectVolume,
-  isScratch,
   isServerDown,
   listVolumeContainers,
   removeVolume,

@@ -22,11 +22,11 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawService, type RawService } from '../../core/state/read/rawService.ts'
 import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { isScratch } from '../../core/containers/scratchContainers.ts'
 import { checkReachability } from '../nodes/index.ts'
 import { toSpecChange } from '../services/index.ts'
 import { isStoppable } from '../stacks/index.ts'
 import {
-  isScratch,
   findMountOptions,
   inspectVolume,
   listVolumeContainers,

@@ -32,19 +32,6 @@ export { moveNeedsPin, type VolumeRelocation } from './moveService/moveJournalEn
 export { quoteBytes } from './moveService/syncScripts.ts'
 export { openVolumeShell, prestartScripts, runScript, type VolumeShell } from './moveService/volumeShell.ts'
 export {
-  cleanUpScratch,
-  createScratchName,
-  isAbandoned,
-  isScratch,
-  MOVE_HELPER_PREFIX,
-  pauseContainer,
-  removeScratch,
-  scratchLabel,
-  scratchLabels,
-  unpauseCommand,
-  unpauseContainer,
-} from './replaceData/scratchContainers.ts'
-export {
   EXIT_FOUND_INTERRUPTED,
   EXIT_SHARE_HAS_FILES,
   EXIT_SHARE_UNREADABLE,

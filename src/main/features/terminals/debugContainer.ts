@@ -4,13 +4,12 @@
 import { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
-import { createContainer, removeContainer } from '../../core/containers/createContainer.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import { inspectContainer, controlContainer } from '../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import { findOfficialHelperImage } from '../../core/images/helperImage.ts'
+import { createHelper } from '../../core/containers/startHelper.ts'
 
 export interface DebugContainer {
   readonly id: string
@@ -26,7 +25,6 @@ const HEARTBEAT_INTERVAL_MS = 30_000
 /** A node can take hours to notice that a sleeping laptop's connection is dead. */
 const HEARTBEAT_TIMEOUT_SECONDS = 300
 const START_TIMEOUT_MS = 60_000
-const REMOVE_TIMEOUT_MS = 20_000
 
 const MAIN_SCRIPT = [
   'while read -r key id _; do case $key in Uid:) u=$id;; Gid:) g=$id;; esac; done </proc/1/status',
@@ -62,35 +60,31 @@ export async function startDebugContainer(
   signal: AbortSignal,
 ): Promise<DebugContainer> {
   const about = 'the task’s container'
-  const [inspected, image] = await Promise.all([
-    inspectContainer(engine, container, signal, { about, noTimeout: true }),
-    findOfficialHelperImage(engine, signal),
-  ])
-  const body = {
-    Image: image,
+  const inspected = await inspectContainer(engine, container, signal, { about, noTimeout: true })
+  const config = {
     Entrypoint: ['sh', '-c', MAIN_SCRIPT],
     User: '65534:65534',
     OpenStdin: true,
     StdinOnce: true,
-    Labels: { [DEBUG_LABEL]: container },
-    HostConfig: {
-      ...parseRecord(taskContainer, inspected, about).HostConfig,
-      AutoRemove: true,
-      PidMode: `container:${container}`,
-      NetworkMode: `container:${container}`,
-      LogConfig: { Type: 'none' },
-    },
   }
-  const id = await createContainer(engine, body, { about: ABOUT, logins }, signal).catch((error: unknown) => {
-    if (!(error instanceof AppError) || error.code !== 'image.unresolved') throw error
-    const hint = `If the node cannot reach Docker Hub, load BusyBox on it and tag the image as ${image}.`
-    throw new AppError(error.code, error.message, { hint, cause: error })
-  })
+  const hostConfig = {
+    ...parseRecord(taskContainer, inspected, about).HostConfig,
+    AutoRemove: true,
+    PidMode: `container:${container}`,
+    NetworkMode: `container:${container}`,
+    LogConfig: { Type: 'none' },
+  }
+  const options = { config, hostConfig, labels: { [DEBUG_LABEL]: container }, about: ABOUT, logins }
+  const helper = await createHelper(
+    engine,
+    { ...options, purpose: 'debug', needs: 'command', afterCrash: 'letFinish' },
+    signal,
+  )
   try {
-    return await attachAndStart(engine, id, withTimeout(signal, START_TIMEOUT_MS))
+    return await attachAndStart(engine, helper.id, withTimeout(signal, START_TIMEOUT_MS))
   } catch (error) {
     // AutoRemove does not apply to a container that never started.
-    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {})
+    await helper[Symbol.asyncDispose]()
     throw error
   }
 }

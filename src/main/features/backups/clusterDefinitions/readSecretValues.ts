@@ -18,7 +18,12 @@ import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { isAbandoned, scratchLabel, scratchLabels, createScratchName } from '../../storage/index.ts'
+import {
+  createScratchName,
+  isAbandoned,
+  scratchLabel,
+  scratchLabels,
+} from '../../../core/containers/scratchContainers.ts'
 import { findImage } from './saveImages.ts'
 
 /**

@@ -15,10 +15,11 @@ import { labelMap, parseRecord, stackOf, text } from '../../../core/docker/field
 import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
 import { collectFromServices } from '../../../core/state/read/rawServices.ts'
-import { inspectVolume, scratchLabel } from '../../storage/index.ts'
+import { inspectVolume } from '../../storage/index.ts'
 import { readInventory } from '../inventory/readDataInventory.ts'
 import type { Inventory } from '../create/backupPlan.ts'
 import { readStoppedLocation } from '../../../core/state/read/stoppedSpec.ts'
+import { scratchLabel } from '../../../core/containers/scratchContainers.ts'
 
 export interface SwarmSnapshot extends Pick<
   ClusterDefinition,

@@ -14,13 +14,14 @@ import { compressedExec, type NodeCompressor } from '../../../core/transfer/comp
 import {
   cleanUpScratch,
   createScratchName,
-  isDenied,
   isScratch,
+  removeScratch,
+} from '../../../core/containers/scratchContainers.ts'
+import {
+  isDenied,
   listVolumeContainers,
   openVolumeShell,
-  removeScratch,
   runScript,
-  scratchLabels,
   type VolumeShell,
 } from '../../storage/index.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
@@ -187,11 +188,11 @@ async function openShell(
     ],
     workingDir: '/',
     programs: REQUIRED_PROGRAMS,
-    labels: scratchLabels(),
+    purpose: 'backup' as const,
     logins: context.tools.logins,
   }
   for (const image of images) {
-    const open = () => openVolumeShell((each) => host.engine(each), { ...options, images: [image] }, signal)
+    const open = () => openVolumeShell(host, { ...options, images: [image] }, signal)
     try {
       if (!isShared) return (await open()).shell
       // A slow pull must not count as a dead share.

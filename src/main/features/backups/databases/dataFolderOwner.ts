@@ -1,13 +1,11 @@
 // Gives a temporary server's data folder to the user that the server runs as. A new volume belongs to the image's
 // account, and the official entrypoints can correct that only as root.
 import { AppError } from '../../../../shared/errors.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { createScratchName, scratchLabels } from '../../storage/index.ts'
+import { startHelper } from '../../../core/containers/startHelper.ts'
 import { putFiles } from '../writeFiles.ts'
 import type { InspectedServer } from './databaseContainer.ts'
 import type { DatabaseKind } from './databaseImages.ts'
@@ -19,8 +17,6 @@ interface StoppedServer extends Pick<InspectedServer, 'user' | 'folder' | 'dataM
   readonly container: string
   readonly image: string
 }
-
-const REMOVE_TIMEOUT_MS = 20_000
 
 /** @throws AppError `operation.failed` if the user's ID cannot be read, or any Docker API error */
 export async function setDataFolderOwner(
@@ -69,28 +65,14 @@ async function resolveUser(
   signal: AbortSignal,
 ): Promise<Owner> {
   const about = `the user ${user} in ${image}`
-  const body = {
-    Image: image,
-    User: user,
-    Entrypoint: ['sh', '-c', 'echo "$(id -u):$(id -g)"'],
-    Tty: true,
-    Labels: scratchLabels(),
-    Healthcheck: { Test: ['NONE'] },
-    HostConfig: { NetworkMode: 'none', LogConfig: { Type: 'json-file' } },
-  }
-  const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
-  try {
-    await controlContainer(engine, id, 'start', signal, { about })
-    await controlContainer(engine, id, 'wait', signal, { about })
-    const log = await readContainerLogs(engine, id, signal, { tail: 1, about })
-    const [, uid, gid] = /^(\d+):(\d+)\s*$/.exec(String(log)) ?? []
-    if (uid !== undefined) return { uid: Number(uid), gid: Number(gid) }
-    throw new AppError('operation.failed', `The ID of ${about} could not be read.`, {
-      hint: 'Use an image that contains the id command.',
-    })
-  } finally {
-    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
-      // Ignore the error: the next backup removes the leftover container.
-    })
-  }
+  const config = { User: user, Entrypoint: ['sh', '-c', 'echo "$(id -u):$(id -g)"'], Tty: true }
+  const options = { image, config, hostConfig: { LogConfig: { Type: 'json-file' } }, about, logins }
+  await using helper = await startHelper(engine, { ...options, purpose: 'backup', needs: 'command' }, signal)
+  await controlContainer(engine, helper.id, 'wait', signal, { about })
+  const log = await readContainerLogs(engine, helper.id, signal, { tail: 1, about })
+  const [, uid, gid] = /^(\d+):(\d+)\s*$/.exec(String(log)) ?? []
+  if (uid !== undefined) return { uid: Number(uid), gid: Number(gid) }
+  throw new AppError('operation.failed', `The ID of ${about} could not be read.`, {
+    hint: 'Use an image that contains the id command.',
+  })
 }

@@ -14,7 +14,6 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { execInContainer, type ExecResult } from '../../../core/docker/containerExec.ts'
 import { parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
-import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
 import { createTarStream } from '../../../core/docker/tar.ts'
 import { inspectContainer, controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
@@ -28,11 +27,10 @@ import { readImageConfig } from './readImageConfig.ts'
 import { isKnownOption, optionName } from './readServerConfig.ts'
 import { writePostgresSettings, type PostgresSettings } from './postgresSettings.ts'
 import { prepareDump } from './prepareDump.ts'
-import { scratchLabels, createScratchName } from '../../storage/index.ts'
 import { putFiles } from '../writeFiles.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { createHelper } from '../../../core/containers/startHelper.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 
 export interface NewServer {
@@ -87,7 +85,7 @@ const START_TIMEOUT_MS = 5 * 60_000
 const POLL_INTERVAL_MS = 500
 /** A large database can take a long time to flush its data on shutdown. */
 const STOP_TIMEOUT_SECONDS = 300
-const REMOVE_TIMEOUT_MS = 60_000
+const REMOVAL_TIMEOUT_MS = 60_000
 const PIPE_GRACE_MS = 10_000
 /** The size of /dev/shm. Parallel index builds need more than Docker's default of 64 MiB. */
 const SHARED_MEMORY_BYTES = 256 * 2 ** 20
@@ -122,82 +120,78 @@ export async function loadDatabase(
     runsServer(imageCommand) && commandWords(imageCommand) === imageCommand
       ? serverSettings(server, [...options, ...configOptions], imageCommand)
       : serverSettings(server, options)
-  const body = {
-    Image: image,
+  const config = {
     Env: [...tools.env, ...Env, ...(superuser === null ? [] : [`POSTGRES_USER=${superuser}`])],
     ...command,
     ...(user === null ? {} : { User: user }),
     // Request a TTY so that Docker returns the log as plain text instead of a multiplexed stream.
     Tty: true,
-    Labels: scratchLabels(),
-    Healthcheck: { Test: ['NONE'] },
-    HostConfig: {
-      NetworkMode: 'none',
-      LogConfig: { Type: 'json-file' },
-      ShmSize: SHARED_MEMORY_BYTES,
-      Mounts: [
-        ...(volume === null ? [] : [{ Type: 'volume', Source: volume.name, Target: volume.folder }]),
-        ...(writeOnNode === undefined ? [] : [{ Type: 'volume', Target: PIPE_FOLDER }]),
-      ],
-      // Hide the image's init scripts, because the dump already contains everything they create. In `Mounts`, a
-      // tmpfs would keep another container from using this one's volumes.
-      Tmpfs: { '/docker-entrypoint-initdb.d': '' },
-    },
   }
-  const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
-  try {
-    const inspected = await inspectServer(engine, { container: id, kind }, signal)
-    const { folder, marker, dataMount, clientEnv } = inspected
-    if (volume !== null && dataMount !== undefined && dataMount?.volume !== volume.name)
-      throw new AppError(
-        'engine.conflict',
-        `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
-        { hint: `Mount the service’s volume at ${dataMount?.target ?? folder}, then try again.` },
-      )
-    await setDataFolderOwner(engine, { ...inspected, container: id, image, kind }, logins, signal)
-    const onNode = { container: id, head, skippedBytes }
-    // Another container can write the file only if the data folder is in a volume.
-    if (tools.loadsFile && writeOnNode !== undefined && dataMount)
-      await writeOnNode({ ...onNode, path: `${folder}/${marker}`, isPipe: false, tail: NO_BYTES }, signal)
-    else if (tools.loadsFile) {
-      const content = { kind: 'file', size: dump.bytes, read: () => data } as const
-      const root = dataMount?.target ?? folder
-      const archive = createTarStream([
-        { path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content },
-      ])
-      await putFiles(engine, { container: id, path: root, data: archive }, signal)
-    }
-    await controlContainer(engine, id, 'start', signal, { about })
-    const env = [...clientEnv, `SWARMDECK_FOLDER=${folder}`, `SWARMDECK_MARKER=${marker}`]
-    await waitUntilReady(engine, { id, about, kind, env }, signal)
-    await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
-    const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
-    const load = (text: string, input?: AsyncIterable<Uint8Array>): Promise<ExecResult> =>
-      execInContainer(engine, id, ['sh', '-c', text], { signal, env, ...(input && { input }) })
-    const { code, stdout, stderr } = tools.loadsFile
-      ? await load(script)
-      : writeOnNode === undefined
-        ? await load(script, appendPasswordChanges(kind, data, passwords))
-        : await loadFromPipe(load(`${READ_FROM_PIPE}\n${script}`), async (stop) => {
-            const tail = await buffer(appendPasswordChanges(kind, chunksToStream(), passwords))
-            await writeOnNode(
-              { ...onNode, path: PIPE_PATH, isPipe: true, tail },
-              AbortSignal.any([signal, stop]),
-            )
-          })
-    if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
-    if (kind === 'mongodb') for (const login of passwords) await setMongoPassword(engine, id, login, signal)
-    if (volume !== null && server.settings)
-      await writePostgresSettings(engine, { container: id, folder }, server.settings, signal)
-    if (volume !== null)
-      await controlContainer(engine, id, 'stop', signal, { query: { t: STOP_TIMEOUT_SECONDS }, about })
-    const summary = stdout.toString().trim().split('\n').at(-1) ?? ''
-    return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
-  } finally {
-    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
-      // Ignore the error: the next backup removes the leftover container.
-    })
+  const hostConfig = {
+    LogConfig: { Type: 'json-file' },
+    ShmSize: SHARED_MEMORY_BYTES,
+    Mounts: [
+      ...(volume === null ? [] : [{ Type: 'volume', Source: volume.name, Target: volume.folder }]),
+      ...(writeOnNode === undefined ? [] : [{ Type: 'volume', Target: PIPE_FOLDER }]),
+    ],
+    // Hide the image's init scripts, because the dump already contains everything they create. In `Mounts`, a
+    // tmpfs would keep another container from using this one's volumes.
+    Tmpfs: { '/docker-entrypoint-initdb.d': '' },
   }
+  const settings = { image, config, hostConfig, about, logins, removalTimeoutMs: REMOVAL_TIMEOUT_MS }
+  await using helper = await createHelper(
+    engine,
+    { ...settings, purpose: 'backup', needs: 'command' },
+    signal,
+  )
+  const { id } = helper
+  const inspected = await inspectServer(engine, { container: id, kind }, signal)
+  const { folder, marker, dataMount, clientEnv } = inspected
+  if (volume !== null && dataMount !== undefined && dataMount?.volume !== volume.name)
+    throw new AppError(
+      'engine.conflict',
+      `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
+      { hint: `Mount the service’s volume at ${dataMount?.target ?? folder}, then try again.` },
+    )
+  await setDataFolderOwner(engine, { ...inspected, container: id, image, kind }, logins, signal)
+  const onNode = { container: id, head, skippedBytes }
+  // Another container can write the file only if the data folder is in a volume.
+  if (tools.loadsFile && writeOnNode !== undefined && dataMount)
+    await writeOnNode({ ...onNode, path: `${folder}/${marker}`, isPipe: false, tail: NO_BYTES }, signal)
+  else if (tools.loadsFile) {
+    const content = { kind: 'file', size: dump.bytes, read: () => data } as const
+    const root = dataMount?.target ?? folder
+    const archive = createTarStream([
+      { path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content },
+    ])
+    await putFiles(engine, { container: id, path: root, data: archive }, signal)
+  }
+  await controlContainer(engine, id, 'start', signal, { about })
+  const env = [...clientEnv, `SWARMDECK_FOLDER=${folder}`, `SWARMDECK_MARKER=${marker}`]
+  await waitUntilReady(engine, { id, about, kind, env }, signal)
+  await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
+  const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
+  const load = (text: string, input?: AsyncIterable<Uint8Array>): Promise<ExecResult> =>
+    execInContainer(engine, id, ['sh', '-c', text], { signal, env, ...(input && { input }) })
+  const { code, stdout, stderr } = tools.loadsFile
+    ? await load(script)
+    : writeOnNode === undefined
+      ? await load(script, appendPasswordChanges(kind, data, passwords))
+      : await loadFromPipe(load(`${READ_FROM_PIPE}\n${script}`), async (stop) => {
+          const tail = await buffer(appendPasswordChanges(kind, chunksToStream(), passwords))
+          await writeOnNode(
+            { ...onNode, path: PIPE_PATH, isPipe: true, tail },
+            AbortSignal.any([signal, stop]),
+          )
+        })
+  if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
+  if (kind === 'mongodb') for (const login of passwords) await setMongoPassword(engine, id, login, signal)
+  if (volume !== null && server.settings)
+    await writePostgresSettings(engine, { container: id, folder }, server.settings, signal)
+  if (volume !== null)
+    await controlContainer(engine, id, 'stop', signal, { query: { t: STOP_TIMEOUT_SECONDS }, about })
+  const summary = stdout.toString().trim().split('\n').at(-1) ?? ''
+  return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
 }
 
 /** Reports the cause: a failed load also breaks the pipe, and a damaged backup also fails the load. */

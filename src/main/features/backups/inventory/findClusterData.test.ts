@@ -8,7 +8,7 @@ import {
 } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { isCache } from '../../../../shared/databases/isCache.ts'
 import { findData, findUnsupported } from './findClusterData.ts'
-import { createScratchName } from '../../storage/replaceData/scratchContainers.ts'
+import { createScratchName } from '../../../core/containers/scratchContainers.ts'
 
 const postgres = { image: 'postgres:16.4@sha256:1' }
 const off = { labels: { 'swarmdeck.backup': 'false' } }

@@ -5,18 +5,15 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
-import { createContainer } from '../../../core/containers/createContainer.ts'
-import { controlContainer } from '../../../core/docker/api/containers.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
-import { createScratchName, removeScratch, scratchLabels } from '../../storage/index.ts'
+import { HELPER_IMAGE, HELPER_IMAGES, listImagesBySize } from '../../../core/images/helperImage.ts'
+import { startHelper } from '../../../core/containers/startHelper.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { getFreeDiskBytes } from '../diskSpace.ts'
 import type { LoadSource } from '../restore/loadBackup.ts'
 import { findScriptImage } from '../scriptImage.ts'
-import { listImagesBySize } from '../volumeFiles.ts'
 
 const MIB = 2 ** 20
 /** The largest backup that a rule tests on a node whose free space is unknown. */
@@ -29,7 +26,6 @@ const SERVER_BYTES = { volume: 0, redis: 0, postgres: 64 * MIB, mysql: 256 * MIB
 const DUMP_GROWTH_FACTOR = 3
 const POLL_INTERVAL_MS = 500
 const MEASURE_TIMEOUT_MS = 30_000
-const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
 const getReserveBytes = (freeBytes: number): number => Math.min(freeBytes / 2, MAX_RESERVE_BYTES)
 
@@ -69,13 +65,11 @@ export async function* guardDiskSpace<T>(
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, T> {
   const { host, node, backup, tools, isScheduled } = options
-  const helper = createScratchName()
+  // For example, the disk is already full, or the node has no image with a shell.
+  await using helper = await startMeter(options, signal).catch(() => undefined)
   const [finished, stop] = [new AbortController(), new AbortController()]
   try {
-    const measured = await startHelper(helper, options, signal)
-      .then(() => measureFreeBytes(host, helper, signal))
-      // For example, the disk is already full, or the node has no image with a shell.
-      .catch(() => undefined)
+    const measured = helper && (await measureFreeBytes(host, helper.id, signal).catch(() => undefined))
     signal.throwIfAborted()
     const readMetrics = (): FreeBytes | undefined => {
       const bytes = getFreeDiskBytes(tools).get(node.id)
@@ -93,7 +87,7 @@ export async function* guardDiskSpace<T>(
         await pause(POLL_INTERVAL_MS, finished.signal)
         if (finished.signal.aborted) return
         const left =
-          measured === undefined ? readMetrics() : await measureFreeBytes(host, helper, finished.signal)
+          helper && measured ? await measureFreeBytes(host, helper.id, finished.signal) : readMetrics()
         for (const disk of ['layers', 'volumes'] as const)
           if (left !== undefined && left[disk] < getReserveBytes(before[disk]))
             throw lowSpaceError(
@@ -107,33 +101,18 @@ export async function* guardDiskSpace<T>(
     throw stop.signal.aborted ? stop.signal.reason : error
   } finally {
     finished.abort()
-    await removeScratch(host, helper)
   }
 }
 
 /** The helper uses the same disks as the test. Node metrics can be old or missing. */
-async function startHelper(
-  name: string,
-  { host, backup, server, tools: { logins } }: GuardOptions,
-  signal: AbortSignal,
-): Promise<void> {
+async function startMeter({ host, backup, server, tools: { logins } }: GuardOptions, signal: AbortSignal) {
   const engine = await host.engine(signal)
   // Any image will do, because the helper has no data, network or privileges.
   const others = [backup.image ?? [], HELPER_IMAGES, await listImagesBySize(engine, signal)].flat()
-  const about = 'a helper container'
-  const body = {
-    Image: (await findScriptImage(engine, server?.image, { others, logins }, signal)) ?? HELPER_IMAGE,
-    Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
-    Healthcheck: { Test: ['NONE'] },
-    Labels: scratchLabels(),
-    HostConfig: {
-      NetworkMode: 'none',
-      CapDrop: ['ALL'],
-      Mounts: [{ Type: 'volume', Target: '/swarmdeck-disk' }],
-    },
-  }
-  const id = await createContainer(engine, body, { about, logins, name }, signal)
-  await controlContainer(engine, id, 'start', signal, { about })
+  const image = (await findScriptImage(engine, server?.image, { others, logins }, signal)) ?? HELPER_IMAGE
+  const hostConfig = { CapDrop: ['ALL'], Mounts: [{ Type: 'volume', Target: '/swarmdeck-disk' }] }
+  const options = { image, hostConfig, about: 'a helper container', logins }
+  return startHelper(host, { ...options, purpose: 'backup', needs: 'shell' }, signal)
 }
 
 async function measureFreeBytes(host: Host, helper: string, signal: AbortSignal): Promise<FreeBytes> {

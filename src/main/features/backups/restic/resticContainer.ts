@@ -6,12 +6,13 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { controlContainer } from '../../../core/docker/api/containers.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { createScratchName, scratchLabels } from '../../storage/index.ts'
+import { createScratchName } from '../../../core/containers/scratchContainers.ts'
+import { startHelper } from '../../../core/containers/startHelper.ts'
 import type { Repository } from './repository.ts'
 import { createRetryLimit, toResticError, type ResticFailure } from './resticErrors.ts'
 
@@ -79,35 +80,31 @@ export class ResticContainer {
     signal: AbortSignal,
   ): Promise<ResticContainer> {
     const host = await tools.nodeHost(node.id, signal)
-    const engine = await host.engine(signal)
-    const container = new ResticContainer(node, host, createScratchName())
+    const name = createScratchName()
     const [uid, gid] = user?.split(':') ?? []
-    const body = {
+    const config = {
       // With another primary group, that user's processes on the node cannot read the keys from restic's memory.
       ...(user && { User: uid === '0' ? user : `${uid}:${UNUSED_GID}`, Env: ['HOME=/tmp'] }),
-      Image: RESTIC_IMAGE,
       Entrypoint: ['sh', '-c', MAIN_SCRIPT],
       // restic writes the hostname into its locks. See `removeDeadLocks`.
-      Hostname: `${container.name}.${node.id}`,
-      Labels: scratchLabels(),
-      HostConfig: {
-        // The container reaches the storage like the node itself, whatever the firewall does with Docker's bridge.
-        NetworkMode: 'host',
-        UsernsMode: 'host',
-        SecurityOpt: ['label=disable'],
-        LogConfig: { Type: 'none' },
-        AutoRemove: true,
-        ...(user && { GroupAdd: [gid] }),
-        ...volumes,
-      },
+      Hostname: `${name}.${node.id}`,
+    }
+    const hostConfig = {
+      // The container reaches the storage like the node itself, whatever the firewall does with Docker's bridge.
+      NetworkMode: 'host',
+      UsernsMode: 'host',
+      SecurityOpt: ['label=disable'],
+      LogConfig: { Type: 'none' },
+      AutoRemove: true,
+      ...(user && { GroupAdd: [gid] }),
+      ...volumes,
     }
     const about = `the restic container on ${node.hostname}`
+    const options = { name, image: RESTIC_IMAGE, config, hostConfig, about, logins: tools.logins }
     try {
-      await createContainer(engine, body, { about, logins: tools.logins, name: container.name }, signal)
-      await controlContainer(engine, container.name, 'start', signal, { about })
-      return container
+      await startHelper(host, { ...options, purpose: 'backup', needs: 'command' }, signal)
+      return new ResticContainer(node, host, name)
     } catch (error) {
-      await container.close()
       if (!(error instanceof AppError) || error.code !== 'image.unresolved') throw error
       throw new AppError(error.code, error.message, {
         hint: `Run “docker pull ${RESTIC_IMAGE}” on ${node.hostname}, or load the image there. Incremental backups need it.`,

@@ -16,17 +16,16 @@ import { inspectImage } from '../../../core/docker/api/images.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { removeContainer } from '../../../core/containers/createContainer.ts'
+import { cleanUpScratch } from '../../../core/containers/scratchContainers.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { loadDatabase, type NewServer } from '../databases/loadDatabase.ts'
 import { readImageConfig } from '../databases/readImageConfig.ts'
-import { cleanUpScratch, isReservedName } from '../../storage/index.ts'
-import { createHelperContainer, volumeMounts } from '../volumeFiles.ts'
-import { putFiles, writeFiles } from '../writeFiles.ts'
+import { isReservedName } from '../../storage/index.ts'
+import { volumeMounts } from '../volumeFiles.ts'
+import { writeFiles } from '../writeFiles.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { openDump, restoreFiles, type ReadOptions } from '../restic/readSnapshot.ts'
 import { correctGroups, unpackAsOwner, type OwnerJob } from './restoreAsOwner.ts'
 
@@ -64,8 +63,6 @@ export interface LoadResult {
 }
 
 type LoadTools = Pick<BackupTools, 'copies' | 'logins' | 'nodeHost'>
-
-const REMOVE_TIMEOUT_MS = 20_000
 
 /**
  * Loads a backup into `target`. For a restore test, `target` is null and the loaded data is discarded. Errors
@@ -105,7 +102,7 @@ export async function* loadBackup(
         if (server === null) {
           const files: ArchiveSummary = { count: 0, samples: new Map() }
           const data = summarizeArchive(dump.data, files)
-          if (target?.owner === undefined) await unpack(engine, target, { data, logins }, signal)
+          if (target?.owner === undefined) await writeFiles(engine, target, { data, logins }, signal)
           else await unpackAsOwner(target.owner, target, { backup, data }, signal)
           return { summary: describeFiles(files.count), expected: [...new Set(files.samples.values())] }
         }
@@ -161,25 +158,6 @@ export function explainLoadError(
       },
     )
   return error
-}
-
-async function unpack(
-  engine: Engine,
-  target: LoadTarget | null,
-  { data, logins }: Parameters<typeof writeFiles>[2],
-  signal: AbortSignal,
-): Promise<void> {
-  if (target === null || target.folder === null)
-    return writeFiles(engine, target?.volume ?? null, { data, logins }, signal)
-  const helperOptions = { volume: target.volume, readOnly: false, paused: [], logins }
-  const container = await createHelperContainer(engine, helperOptions, signal)
-  try {
-    await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
-  } finally {
-    await removeContainer(engine, container, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
-      // Ignore the error: the next backup or restore removes the leftover container.
-    })
-  }
 }
 
 export interface ArchiveSummary {

@@ -4,14 +4,12 @@ import { posix } from 'node:path'
 import { Readable } from 'node:stream'
 import { AppError } from '../../../../shared/errors.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { createContainer } from '../../../core/containers/createContainer.ts'
-import { controlContainer } from '../../../core/docker/api/containers.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { batchChunks } from '../../../core/transfer/compression.ts'
+import { startHelper } from '../../../core/containers/startHelper.ts'
 import {
   assertKeepsOwner,
-  createScratchName,
   describeFileFailure,
   findOwner,
   inFolder,
@@ -20,9 +18,7 @@ import {
   isReservedName,
   listOwnedFiles,
   mapUser,
-  removeScratch,
   ROOT_USER,
-  scratchLabels,
   scriptContainer,
   scriptMount,
   uidOf,
@@ -57,7 +53,6 @@ const unpackError = (result: ScriptResult): AppError =>
   )
 
 const EXTRACT = 'umask 0 && tar -xf -'
-const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
 /** False for the entries that a restore leaves as they are on the share, including the root folder. */
 const isRestored = ({ path, isFolder }: BackupEntry, { hostPath }: StoredBackup): boolean =>
@@ -133,18 +128,13 @@ export async function unpackAsOwner(
   { backup, data }: { readonly backup: StoredBackup; readonly data: AsyncIterable<Uint8Array> },
   signal: AbortSignal,
 ): Promise<void> {
-  const { host, logins, squash, user } = job
-  const about = `volume ${job.volume}`
+  const { host, squash, user } = job
   const engine = await host.engine(signal)
-  const body = {
-    ...scriptContainer(job, [scriptMount(volume, '/share')]),
-    Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
-    Labels: scratchLabels(),
-  }
-  const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
+  const options = scriptContainer(job, [scriptMount(volume, '/share')])
+  await using helper = await startHelper(host, { ...options, purpose: 'backup', needs: 'shell' }, signal)
   async function run(script: string, input: AsyncIterable<Uint8Array>): Promise<void> {
     const command = ['sh', '-c', `cd "$1" && ${script}`, 'restore', posix.join('/share', folder ?? '')]
-    const { code, stderr } = await execInContainer(engine, id, command, {
+    const { code, stderr } = await execInContainer(engine, helper.id, command, {
       input: batchChunks(input),
       signal,
     })
@@ -156,16 +146,13 @@ export async function unpackAsOwner(
       assertKeepsOwner(job.volume, squash, user, { ...entry, isPostgres: isPostgres(entry) })
   }
   try {
-    await controlContainer(engine, id, 'start', signal, { about })
     const { folders, modes }: TarFixes = { folders: [], modes: [] }
     await run(EXTRACT, toPortableTar(data, check, { folders, modes }))
     if (folders.length > 0) await run(EXTRACT, Readable.from([...folders, TAR_END]))
     // A folder's mode can deny access to its content, so the content comes first.
     await run('sh -e', Readable.from([Buffer.from(modes.toReversed().join(''), 'latin1')]))
   } catch (error) {
-    throw toAppError(error, about)
-  } finally {
-    await removeScratch(host, id)
+    throw toAppError(error, options.about)
   }
 }
 

@@ -10,7 +10,6 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import {
   findOverlapping,
   groupByVolume,
-  isScratch,
   listBoundVolumes,
   listNodeContainers,
   type VolumeInstance,
@@ -23,6 +22,7 @@ import {
 import type { StoredBackup } from '../backupTypes.ts'
 import { listWrittenPaths } from '../inventory/containerData.ts'
 import { assertMounted } from '../../../core/state/health/missingMounts.ts'
+import { isScratch } from '../../../core/containers/scratchContainers.ts'
 
 type Context = Pick<ActionContext, 'tools' | 'signal'> & {
   readonly state: ClusterState

@@ -26,7 +26,6 @@ import {
   type DriverConfig,
   type ServiceMounts,
   type VolumeMove,
-  isScratch,
   notSwappableError,
   readDataMounts,
   type PathToKeep,
@@ -40,6 +39,7 @@ import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restor
 import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
+import { isScratch } from '../../../core/containers/scratchContainers.ts'
 import { proposeStops, toSpecChange } from '../../services/index.ts'
 import { boundFolderOf, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { findContainerFolder, findHostPathUsers, listHostPathInstances } from './restoreHostPath.ts'

@@ -3,7 +3,6 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
 import { fastForward } from '../../../../testing/fastForward.ts'
-import { scratchLabel, scratchLabels } from '../../storage/index.ts'
 import {
   createStaging,
   findInterruptedSwaps,
@@ -12,6 +11,7 @@ import {
   removeAbandonedStaging,
   stagingLabel,
 } from './restoreStaging.ts'
+import { scratchLabel, scratchLabels } from '../../../core/containers/scratchContainers.ts'
 
 it.each([
   [['.swarmdeck-before-1'], 'exited', ['containers', 'volumes']],

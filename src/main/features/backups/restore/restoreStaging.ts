@@ -9,14 +9,12 @@ import { labelMap, list, parseRecord } from '../../../core/docker/fieldSchemas.t
 import { listVolumes } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { isAbandoned, scratchLabel, scratchLabels } from '../../../core/containers/scratchContainers.ts'
 import {
   createVolume,
   listVolumeContainers,
   removeVolume,
   inspectVolume,
-  isAbandoned,
-  scratchLabel,
-  scratchLabels,
   runShareScript,
   EXIT_FOUND_INTERRUPTED,
   EXIT_SWAP_INCOMPLETE,

@@ -14,7 +14,6 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { inspectContainer } from '../../../core/docker/api/containers.ts'
 import { isNotFound, orNull } from '../../../core/docker/notFound.ts'
-import { removeContainer } from '../../../core/containers/createContainer.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { compareLocations, inspectVolume } from '../../storage/index.ts'
 import { statPath } from '../../../core/containers/statPath.ts'
@@ -22,15 +21,13 @@ import { checkDataFiles, type DatabaseContainer } from '../databases/databaseCon
 import { isLayoutOption, readRunningDatabase, readServerConfig } from '../databases/readServerConfig.ts'
 import type { ExpectedFile } from './loadBackup.ts'
 import type { RestorePlan, VolumeUse } from './restorePlan.ts'
-import { createHelperContainer } from '../volumeFiles.ts'
+import { mountVolume } from '../volumeFiles.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { cleanPath, isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 
 const START_TIMEOUT_MS = 90_000
 const POLL_INTERVAL_MS = 500
-const REMOVE_TIMEOUT_MS = 20_000
 
 interface VolumeContent {
   readonly volume: string
@@ -51,31 +48,25 @@ export async function verifyVolume(
 ): Promise<void> {
   if (!isHostPath(volume) && (await inspectVolume(engine, volume, signal)) === null)
     throw new AppError('operation.failed', `The volume ${volume} was removed during the restore.`)
-  const id = await createHelperContainer(engine, { volume, readOnly: true, paused: [], logins }, signal)
-  const container = { name: volume, node: '', id, isRunning: false, engine }
-  try {
-    for (const { path, bytes } of expected) {
-      const fullPath = ['/volume', folder, path].filter(Boolean).join('/')
-      const found = await orNull(statPath(container, fullPath, signal))
-      if (found !== null && (bytes === null || found.bytes === bytes)) continue
-      // Name the file in the error only if it is a standard database file (`bytes` is null). Other file names
-      // are user data and may be private.
-      throw bytes === null
-        ? new AppError(
-            'operation.failed',
-            `The database did not write its data to ${volume}: ${path} is missing.`,
-            {
-              hint: 'Check that the volume is mounted at the folder where this image stores its data.',
-            },
-          )
-        : new AppError('operation.failed', `A file from the backup is missing or incomplete in ${volume}.`, {
-            hint: 'Check that the volume has free space and that nothing else is writing to it. Then restore again.',
-          })
-    }
-  } finally {
-    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
-      // Ignore the error: the next backup or restore removes the leftover container.
-    })
+  await using helper = await mountVolume(engine, { volume, readOnly: true, logins }, signal)
+  const container = { name: volume, node: '', id: helper.id, isRunning: false, engine }
+  for (const { path, bytes } of expected) {
+    const fullPath = ['/volume', folder, path].filter(Boolean).join('/')
+    const found = await orNull(statPath(container, fullPath, signal))
+    if (found !== null && (bytes === null || found.bytes === bytes)) continue
+    // Name the file in the error only if it is a standard database file (`bytes` is null). Other file names
+    // are user data and may be private.
+    throw bytes === null
+      ? new AppError(
+          'operation.failed',
+          `The database did not write its data to ${volume}: ${path} is missing.`,
+          {
+            hint: 'Check that the volume is mounted at the folder where this image stores its data.',
+          },
+        )
+      : new AppError('operation.failed', `A file from the backup is missing or incomplete in ${volume}.`, {
+          hint: 'Check that the volume has free space and that nothing else is writing to it. Then restore again.',
+        })
   }
 }
 

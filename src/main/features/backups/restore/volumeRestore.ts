@@ -15,7 +15,6 @@ import {
   RestoreLock,
   suspendRecovery,
   type StoppedService,
-  cleanUpScratch,
   checkShareEmpty,
   runVolumeScript,
   type ScriptJob,
@@ -50,6 +49,7 @@ import { waitUntilUnused } from './waitUntilUnused.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
+import { cleanUpScratch } from '../../../core/containers/scratchContainers.ts'
 import { findScriptImage } from '../scriptImage.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'

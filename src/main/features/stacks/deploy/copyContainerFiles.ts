@@ -6,18 +6,17 @@ import { extract, pack } from 'tar-stream'
 import { z } from 'zod'
 import { isDatabaseFile, withoutLogSuffix } from '../../../../shared/databases/databaseFiles.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { listContainers, readContainerArchive } from '../../../core/docker/api/containers.ts'
 import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import { tarEntries } from '../../../core/docker/tarEntries.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
+import { startHelper } from '../../../core/containers/startHelper.ts'
 import { readChanges, type FileCopy, type TaskContainer } from '../../preflight/index.ts'
 import type { DeployRun } from './deploySteps.ts'
 
-const CLEANUP_TIMEOUT_MS = 20_000
 const volumeRecord = z.object({ CreatedAt: z.string() })
 
 /** By volume and path, the container that a file came from, or the size and time of a file that the volume had. */
@@ -39,8 +38,8 @@ export async function copyContainerFiles(
   const isUsed = !origins.has(volume) && (await wasUsed(engine, volume, tasks, signal))
   const taken = origins.get(volume) ?? new Map<string, string>()
   origins.set(volume, taken)
-  const body = { Image: image, Cmd: ['true'], HostConfig: { NetworkMode: 'none', Mounts: [mount] } }
-  await createContainer(engine, body, { about, name, logins: tools.logins }, signal)
+  const options = { name, about, image, mounts: [mount], logins: tools.logins }
+  await using helper = await startHelper(engine, { ...options, purpose: 'keep', needs: 'files' }, signal)
   let renamedCount = 0
 
   async function copy({ nodeId: from, containerId: id, createdMs }: TaskContainer) {
@@ -78,24 +77,22 @@ export async function copyContainerFiles(
       }
       output.finalize()
     }
-    const options = { path: parent, noOverwriteDirNonDir: true, abortSignal: signal }
+    const destination = { path: parent, noOverwriteDirNonDir: true, abortSignal: signal }
     await Promise.all([
       pipeline(archive, input),
       filter(),
-      engine.docker.getContainer(name).putArchive(Readable.from(output), options),
+      engine.docker.getContainer(helper.id).putArchive(Readable.from(output), destination),
     ]).finally(() => [archive, output].forEach((each) => each.destroy()))
   }
 
   try {
     if (isUsed)
-      for await (const { path, size, modifiedAt } of tarEntries(await read(engine, name), new Set()))
+      for await (const { path, size, modifiedAt } of tarEntries(await read(engine, helper.id), new Set()))
         taken.set(toKey(path), `${size}:${modifiedAt}`)
     for (const task of tasks) await copy(task)
     return renamedCount
   } catch (error) {
     throw toAppError(error, about)
-  } finally {
-    await removeContainer(engine, name, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
   }
 }
 

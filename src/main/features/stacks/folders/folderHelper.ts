@@ -11,16 +11,12 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { folderDigestLabel, nameFromPath } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { HELPER_IMAGES } from '../../../core/images/helperImage.ts'
+import { MOVE_HELPER_PREFIX } from '../../../core/containers/scratchContainers.ts'
 import {
-  cleanUpScratch,
-  createScratchName,
   detectSquash,
   findOwner,
-  MOVE_HELPER_PREFIX,
   openVolumeShell,
   prestartScripts,
-  removeScratch,
-  scratchLabels,
   type RunInFolder,
   type VolumeShell,
 } from '../../storage/index.ts'
@@ -89,50 +85,43 @@ async function runHelper<T>(
   work: (helper: Helper) => Promise<T>,
 ): Promise<T> {
   const host = await nodeHost(node.id, signal)
-  const name = isExclusive ? `${MOVE_HELPER_PREFIX}files-${volume}` : createScratchName()
-  if (isExclusive)
-    await Promise.all([
-      removeScratch(host, name),
-      host.engine(signal).then((engine) => cleanUpScratch(engine, signal)),
-    ])
-  try {
-    const { shell } = await openVolumeShell(
-      (each) => host.engine(each),
-      {
-        name,
-        volume,
-        hostname: node.hostname,
-        mounts: Object.entries(mounts).map(([folder, mount]) => ({
-          ...mount,
-          Type: 'volume',
-          Target: `${WORKING_DIR}/${folder}`,
-          VolumeOptions: { ...mount.VolumeOptions, NoCopy: true },
-        })),
-        workingDir: WORKING_DIR,
-        images: [...new Set([...images, ...HELPER_IMAGES])],
-        programs: PROGRAMS,
-        labels: scratchLabels(),
-        logins,
-      },
+  await using helper = await openVolumeShell(
+    host,
+    {
+      purpose: 'folder',
+      // Earlier releases use the same name.
+      name: isExclusive ? `${MOVE_HELPER_PREFIX}files-${volume}` : undefined,
+      isExclusive,
+      volume,
+      hostname: node.hostname,
+      mounts: Object.entries(mounts).map(([folder, mount]) => ({
+        ...mount,
+        Type: 'volume',
+        Target: `${WORKING_DIR}/${folder}`,
+        VolumeOptions: { ...mount.VolumeOptions, NoCopy: true },
+      })),
+      workingDir: WORKING_DIR,
+      images: [...new Set([...images, ...HELPER_IMAGES])],
+      programs: PROGRAMS,
+      logins,
+    },
+    signal,
+  )
+  const { id, shell } = helper
+  const run: RunInFolder = async (user, script, ...args) => {
+    const command = ['sh', '-c', script, 'sh', `${WORKING_DIR}/volume`, ...args]
+    const { code, stdout, stderr } = await execInContainer(await host.engine(signal), id, command, {
+      user,
       signal,
-    )
-    const run: RunInFolder = async (user, script, ...args) => {
-      const command = ['sh', '-c', script, 'sh', `${WORKING_DIR}/volume`, ...args]
-      const { code, stdout, stderr } = await execInContainer(await host.engine(signal), name, command, {
-        user,
-        signal,
-      })
-      return { status: code ?? 1, output: stdout.toString() + stderr }
-    }
-    const asShareOwner = async (): Promise<VolumeShell> => {
-      if ((await detectSquash(run)) === null) return shell
-      const owner = await findOwner(run)
-      // The server takes root for an anonymous user, so root could not own the folder's new files.
-      const user = owner.startsWith('0:') ? '65534:65534' : owner
-      return { ...shell, exec: (command, input, each) => shell.exec(command, input, each, user) }
-    }
-    return await work({ shell: prestartScripts(shell, scripts), asShareOwner })
-  } finally {
-    await removeScratch(host, name)
+    })
+    return { status: code ?? 1, output: stdout.toString() + stderr }
   }
+  const asShareOwner = async (): Promise<VolumeShell> => {
+    if ((await detectSquash(run)) === null) return shell
+    const owner = await findOwner(run)
+    // The server takes root for an anonymous user, so root could not own the folder's new files.
+    const user = owner.startsWith('0:') ? '65534:65534' : owner
+    return { ...shell, exec: (command, input, each) => shell.exec(command, input, each, user) }
+  }
+  return await work({ shell: prestartScripts(shell, scripts), asShareOwner })
 }

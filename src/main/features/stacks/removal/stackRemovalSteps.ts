@@ -14,13 +14,14 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import { watch, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
-import { assertNotMounted, isScratch, listVolumeContainers } from '../../storage/index.ts'
+import { assertNotMounted, listVolumeContainers } from '../../storage/index.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
 import { removeObject } from '../deploy/applyObjects.ts'
 import type { ObjectInUse } from './planStackRemoval.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { pollAttempts, retry } from '../../../core/jobs/waitUntil.ts'
 import { removePassiveFileHelpers } from '../../../core/containers/fileHelpers.ts'
+import { isScratch } from '../../../core/containers/scratchContainers.ts'
 
 /** Collects results for the final message, which is also shown if the removal is stopped early. */
 export interface RemovalReport {

@@ -71,8 +71,7 @@ export async function* copyVolumeData(
       chosen?.isTargetSquashed === false &&
       (await inTarget(ROOT_USER, LEND_TARGET, chosen.user, mode)).status === 0
     if (mode === 'check' && isLent) return
-    const body = {
-      Image: image,
+    const config = {
       User: chosen?.user ?? '0',
       Env: [
         `RUN_AS=${chosen?.user ?? ''}`,
@@ -80,17 +79,11 @@ export async function* copyVolumeData(
       ],
       Cmd: copyCommand('/from', '/to', `.swarmdeck-copy-${randomUUID()}`, mode),
       Entrypoint: [],
-      Tty: true,
-      Labels: { [copyLabel]: from },
-      HostConfig: {
-        NetworkMode: 'none',
-        LogConfig: { Type: 'json-file' },
-        Mounts: [source, target],
-        ...(chosen && { UsernsMode: 'host' }),
-      },
     }
     const texts = { about: `the copy of ${from}`, description: `Copying ${from} to ${to}` }
-    let result = yield* runContainer(host, body, { ...texts, logins }, signal)
+    const hostConfig = { Mounts: [source, target], ...(chosen && { UsernsMode: 'host' }) }
+    const helper = { ...texts, image, config, hostConfig, labels: { [copyLabel]: from }, logins }
+    let result = yield* runContainer(host, { ...helper, purpose: 'copy' }, signal)
     if (chosen !== null && mode === 'check' && result.status === 1 && isDenied(result))
       throw notWritableError(to, chosen.user)
     if (result.status === 0 && isLent)

@@ -243,28 +243,23 @@ export const containerRunner =
   async (options, script, user = '0') => {
     const labels = { [testLabel]: 'target' }
     const volume = { NoCopy: true, Labels: labels, DriverConfig: { Name: 'local', Options: options } }
-    const body = {
-      Image: image,
-      User: user,
-      Entrypoint: [],
-      Cmd: ['sh', '-c', script],
-      Tty: true,
-      Labels: labels,
-      HostConfig: {
-        NetworkMode: options === null ? 'host' : 'none',
-        LogConfig: { Type: 'json-file' },
-        Mounts: options === null ? [] : [{ Type: 'volume', Target: mountPoint, VolumeOptions: volume }],
-      },
+    const config = { User: user, Entrypoint: [], Cmd: ['sh', '-c', script] }
+    const hostConfig = {
+      NetworkMode: options === null ? 'host' : 'none',
+      Mounts: options === null ? [] : [{ Type: 'volume', Target: mountPoint, VolumeOptions: volume }],
+    }
+    const job = {
+      image,
+      config,
+      hostConfig,
+      labels,
+      logins,
+      about: 'the share check',
+      description: 'Checking',
     }
     const deadline = withTimeout(signal, CONTAINER_TIMEOUT_MS)
     try {
-      const running = runContainer(
-        host,
-        body,
-        { about: 'the share check', description: 'Checking', logins },
-        deadline,
-      )
-      return await runToEnd(running)
+      return await runToEnd(runContainer(host, { ...job, purpose: 'check' }, deadline))
     } catch (error) {
       signal.throwIfAborted()
       if (deadline.aborted)

@@ -327,9 +327,11 @@ class CopyPreparation {
     const { record, tools } = this.#move
     const known = this.#workingImages[side]
     const { shell, image } = await openVolumeShell(
-      (each) => this.#move.connect(side, each),
+      { engine: (each) => this.#move.connect(side, each) },
       {
         ...mounts,
+        purpose: 'move',
+        afterCrash: 'keep',
         name: helperName(record.id, data),
         volume: data || 'the data',
         hostname: record.nodes[side].hostname,

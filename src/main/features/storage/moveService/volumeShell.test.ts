@@ -20,10 +20,10 @@ test.each<[string, FakeResponse, string]>([
     mounts: [],
     workingDir: '/',
     images: ['app'],
-    labels: {},
+    purpose: 'move' as const,
     logins: async () => null,
   }
-  const opening = openVolumeShell(async () => fake.engine, options, new AbortController().signal)
+  const opening = openVolumeShell({ engine: async () => fake.engine }, options, new AbortController().signal)
   await expect(opening).rejects.toMatchObject({ code })
 })
 

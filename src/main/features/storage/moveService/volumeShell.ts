@@ -2,12 +2,10 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stallError, STALL_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
-import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
+import { startHelper, type Helper, type HelperOptions } from '../../../core/containers/startHelper.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { controlContainer } from '../../../core/docker/api/containers.ts'
-import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { isNodeUnreachable } from '../../../core/jobs/retryPolicy.ts'
 import type { CommandExit, PipeCommand, PipeOptions, Transfer } from '../../../core/transfer/transfer.ts'
 import { tooLargeError } from './fileList.ts'
@@ -50,7 +48,6 @@ const LOADER =
   'export LC_ALL=C TZ=UTC; read -r size && script=$(dd bs="$size" count=1 iflag=fullblock status=none) && eval "$script"'
 const toCommand = (name: string): string[] => ['sh', '-c', LOADER, `swarmdeck-move-${name}`]
 const MAX_OUTPUT_BYTES = 400 * 2 ** 20
-const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
 function toInput({ text, isLive = false }: Script): Buffer {
   const script = `set ${isLive ? '+e' : '-e'}\n${text}`
@@ -180,72 +177,56 @@ export interface HelperMounts {
   readonly workingDir: string
 }
 
-interface HelperOptions extends HelperMounts {
-  readonly name: string
+interface ShellOptions extends HelperMounts, Omit<HelperOptions, 'needs' | 'about' | 'mounts'> {
   readonly volume: string
   readonly hostname: string
   /** The first image that has the required programs is used. */
   readonly images: readonly string[]
   /** Programs that the image must have, in addition to those that `probeScript` always checks. */
   readonly programs?: readonly string[]
-  readonly labels: Readonly<Record<string, string>>
-  readonly logins: RegistryAuthProvider
 }
 
-/** Starts a helper container that mounts the data. The caller must remove the container, using `name`. */
+/** Starts a helper container that mounts the data. */
 export async function openVolumeShell(
-  connect: (signal: AbortSignal) => Promise<Engine>,
-  { name, volume, hostname, mounts, workingDir, images, programs = [], labels, logins }: HelperOptions,
+  host: Pick<Host, 'engine'>,
+  { volume, hostname, workingDir, images, programs = [], ...options }: ShellOptions,
   signal: AbortSignal,
-): Promise<{ readonly shell: VolumeShell; readonly image: string }> {
-  const subject = `${volume} on ${hostname}`
-  const engine = await connect(signal)
-  const body = {
-    User: '0',
-    Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
-    Healthcheck: { Test: ['NONE'] },
-    Labels: labels,
-    WorkingDir: workingDir,
-    HostConfig: {
-      NetworkMode: 'none',
-      Mounts: mounts,
-      // Host paths have the node's own owners and SELinux labels.
-      ...(mounts.some(({ Type }) => Type === 'bind') && {
-        UsernsMode: 'host',
-        SecurityOpt: ['label=disable'],
-      }),
-    },
-  }
+): Promise<Helper & { readonly shell: VolumeShell }> {
+  const about = `${volume} on ${hostname}`
+  const hasSessionLimit = (await host.engine(signal)).maxSockets !== undefined
+  const config = { User: '0', WorkingDir: workingDir }
+  // Host paths have the node's own owners and SELinux labels.
+  const hasHostPath = options.mounts.some(({ Type }) => Type === 'bind')
+  const hostConfig = hasHostPath ? { UsernsMode: 'host', SecurityOpt: ['label=disable'] } : {}
+  const probe = { name: 'probe', text: probeScript(programs), isLive: true }
   let reason = ''
-  for (const Image of images) {
+  for (const image of images) {
+    await using onFailure = new AsyncDisposableStack()
     try {
-      const id = await createContainer(engine, { ...body, Image }, { about: subject, logins, name }, signal)
-      await controlContainer(engine, id, 'start', signal, { about: subject })
-      const shell: VolumeShell = {
-        label: subject,
-        container: id,
-        hasSessionLimit: engine.maxSockets !== undefined,
-        async *exec(command, input, execSignal, user) {
-          return yield* execStream(await connect(execSignal), id, command, {
-            input,
-            user,
-            signal: execSignal,
-          })
-        },
-      }
-      const output = await runScript(
-        shell,
-        { name: 'probe', text: probeScript(programs), isLive: true },
+      const helper = await startHelper(
+        host,
+        { ...options, needs: 'shell', about, image, config, hostConfig },
         signal,
       )
-      if (output.endsWith('ready\n')) return { shell, image: Image }
-      reason = `The image ${Image} lacks a program that is required to copy the data.`
+      const { id } = onFailure.use(helper)
+      const shell: VolumeShell = {
+        label: about,
+        container: id,
+        hasSessionLimit,
+        async *exec(command, input, each, user) {
+          return yield* execStream(await host.engine(each), id, command, { input, user, signal: each })
+        },
+      }
+      if ((await runScript(shell, probe, signal)).endsWith('ready\n')) {
+        onFailure.move()
+        return { ...helper, shell }
+      }
+      reason = `The image ${image} lacks a program that is required to copy the data.`
     } catch (error) {
       signal.throwIfAborted()
       if (isNodeUnreachable(error)) throw error
       reason = errorMessage(error)
     }
-    await removeContainer(engine, name, signal)
   }
   throw new AppError('image.unresolved', `No helper container could be started on ${hostname}. ${reason}`, {
     field: 'image',

@@ -8,9 +8,9 @@ import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
+import { runToEnd } from '../../../core/actions/steps.ts'
 import { runContainer } from '../../../core/containers/runContainer.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { scratchLabels, uninterruptibleLabel } from './scratchContainers.ts'
 
 /**
  * The `repair` script exits with this status if the `swap` script had not moved any data yet. In that case,
@@ -105,22 +105,15 @@ export const scriptMount = (Source: string, Target: string, ReadOnly = false) =>
   ReadOnly,
 })
 
-export const scriptContainer = ({ image, user }: ScriptJob, mounts: readonly object[]) => ({
-  Image: image,
-  User: user ?? '0',
-  Env: [`RUN_AS=${user ?? ''}`, 'LC_ALL=C'],
-  WorkingDir: '/',
-  Cmd: [],
-  Healthcheck: { Test: ['NONE'] },
-  HostConfig: {
-    NetworkMode: 'none',
-    LogConfig: { Type: 'json-file' },
-    // The script must see the files exactly as the Docker daemon does, even if user namespace remapping or
-    // SELinux is enabled.
-    UsernsMode: 'host',
-    SecurityOpt: ['label=disable'],
-    Mounts: mounts,
-  },
+export const scriptContainer = ({ image, user, volume, logins }: ScriptJob, mounts: readonly object[]) => ({
+  image,
+  mounts,
+  logins,
+  about: `volume ${volume}`,
+  config: { User: user ?? '0', Env: [`RUN_AS=${user ?? ''}`, 'LC_ALL=C'], WorkingDir: '/', Cmd: [] },
+  // The script must see the files exactly as the Docker daemon does, even if user namespace remapping or
+  // SELinux is enabled.
+  hostConfig: { UsernsMode: 'host', SecurityOpt: ['label=disable'] },
 })
 
 /**
@@ -133,18 +126,9 @@ export async function runScript(
   mounts: readonly object[],
   signal: AbortSignal,
 ): Promise<ScriptResult> {
-  const { host, logins, volume } = job
-  const body = {
-    ...scriptContainer(job, mounts),
-    Entrypoint: ['sh', '-c', script, 'restore', ...args],
-    Tty: true,
-    Labels: { ...scratchLabels(), [uninterruptibleLabel]: '' },
-  }
-  const running = runContainer(host, body, { about: `volume ${volume}`, description: '', logins }, signal)
-  for (;;) {
-    const next = await running.next()
-    if (next.done === true) return { status: next.value.status, output: next.value.output }
-  }
+  const options = scriptContainer(job, mounts)
+  const config = { ...options.config, Entrypoint: ['sh', '-c', script, 'restore', ...args] }
+  return runToEnd(runContainer(job.host, { ...options, config, purpose: 'script', description: '' }, signal))
 }
 
 export interface SwapNames {

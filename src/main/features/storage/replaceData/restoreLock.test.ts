@@ -6,7 +6,7 @@ import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import { assertNoOtherWriters } from '../moveService/checkDataUsers.ts'
 import { assertNotCopying, assertNotRestoring, LOCK_SCRIPT, RestoreLock } from './restoreLock.ts'
-import { scratchLabel } from './scratchContainers.ts'
+import { scratchLabel } from '../../../core/containers/scratchContainers.ts'
 
 const { signal } = new AbortController()
 

@@ -5,14 +5,14 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
-import { controlContainer, listContainers } from '../../../core/docker/api/containers.ts'
+import { startHelper, type Helper } from '../../../core/containers/startHelper.ts'
+import { listContainers } from '../../../core/docker/api/containers.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap, list, numberOrZero, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { isAbandoned } from '../../../core/containers/scratchContainers.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import type { ScriptJob } from './replaceVolumeContents.ts'
-import { createScratchName, isAbandoned, scratchLabels } from './scratchContainers.ts'
 
 /** The value is a volume's name, a host path or a share's address. */
 const lockLabel = 'swarmdeck.restore-lock'
@@ -78,7 +78,7 @@ export class RestoreLock {
   readonly #job: ScriptJob
   readonly #data: string
   readonly #assertAlone: (ownLock: string, signal: AbortSignal) => Promise<void>
-  #containerId: string | null = null
+  #helper: Helper | null = null
   #timer: NodeJS.Timeout | undefined
 
   /** @param assertAlone throws if another operation uses the data */
@@ -97,46 +97,31 @@ export class RestoreLock {
     if (await this.#renew()) return
     await this.release()
     const { host, image, logins } = this.#job
-    const body = {
-      Image: image,
-      User: '0',
-      Entrypoint: ['sh', '-c', LOCK_SCRIPT, 'restore-lock', RENEWAL_FILE, String(EXPIRY_SECONDS)],
-      Cmd: [],
-      Labels: { ...scratchLabels(), [lockLabel]: this.#data },
-      Healthcheck: { Test: ['NONE'] },
-      HostConfig: { NetworkMode: 'none', LogConfig: { Type: 'none' }, AutoRemove: true },
-    }
-    const about = `lock container for ${this.#data}`
-    const engine = await host.engine(signal)
-    const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
-    this.#containerId = id
-    await controlContainer(engine, id, 'start', signal, { about })
+    const Entrypoint = ['sh', '-c', LOCK_SCRIPT, 'restore-lock', RENEWAL_FILE, String(EXPIRY_SECONDS)]
+    const config = { User: '0', Entrypoint, Cmd: [] }
+    const hostConfig = { LogConfig: { Type: 'none' }, AutoRemove: true }
+    const [labels, about] = [{ [lockLabel]: this.#data }, `lock container for ${this.#data}`]
+    const options = { image, config, hostConfig, labels, about, logins }
+    this.#helper = await startHelper(host, { ...options, purpose: 'backup', needs: 'command' }, signal)
     this.#timer = setInterval(() => void this.#renew(), RENEW_INTERVAL_MS).unref()
-    await this.#assertAlone(id, signal)
+    await this.#assertAlone(this.#helper.id, signal)
   }
 
   /** Never throws, because a lock that cannot be removed expires. */
   async release(): Promise<void> {
     clearInterval(this.#timer)
-    await this.#request((engine, id, signal) => removeContainer(engine, id, signal))
-    this.#containerId = null
-  }
-
-  #renew(): Promise<boolean> {
-    return this.#request((engine, id, signal) =>
-      execInContainer(engine, id, ['sh', '-c', `: >${RENEWAL_FILE}`], { signal }),
-    )
+    await this.#helper?.[Symbol.asyncDispose]()
+    this.#helper = null
   }
 
   /** Returns false if there is no lock container or the request fails. */
-  async #request(
-    send: (engine: Engine, id: string, signal: AbortSignal) => Promise<unknown>,
-  ): Promise<boolean> {
-    const id = this.#containerId
-    if (id === null) return false
+  async #renew(): Promise<boolean> {
+    const id = this.#helper?.id
+    if (id === undefined) return false
     const signal = abortAfter(REQUEST_TIMEOUT_MS)
     try {
-      await send(await this.#job.host.engine(signal), id, signal)
+      const engine = await this.#job.host.engine(signal)
+      await execInContainer(engine, id, ['sh', '-c', `: >${RENEWAL_FILE}`], { signal })
       return true
     } catch {
       return false

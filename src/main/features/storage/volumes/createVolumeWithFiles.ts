@@ -6,10 +6,11 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectContainer } from '../../../core/docker/api/containers.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { readContainerOwner } from '../../../core/containers/containerOwner.ts'
 import { createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { startHelper } from '../../../core/containers/startHelper.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import { createVolume, inspectVolume, removeVolume, type VolumeSpec } from './volumeApi.ts'
 
@@ -74,21 +75,21 @@ async function upload(
 ): Promise<void> {
   const subject = `volume ${volume.name}`
   const VolumeOptions = { NoCopy: noCopy, Labels: volume.labels }
-  const body = {
-    Image: image,
-    Cmd: ['true'],
-    User: user,
-    Labels: { [copyLabel]: volume.name },
-    HostConfig: {
-      NetworkMode: 'none',
-      Mounts: [{ Type: 'volume', Source: volume.name, Target: target, VolumeOptions }],
-    },
+  const mounts = [{ Type: 'volume', Source: volume.name, Target: target, VolumeOptions }]
+  const [name, labels] = [toFillHelperName(volume.name), { [copyLabel]: volume.name }]
+  const options = {
+    name,
+    image,
+    mounts,
+    labels,
+    config: { User: user },
+    about: subject,
+    logins: registryAuth,
   }
-  const name = toFillHelperName(volume.name)
   // An earlier deploy may have mounted a copy at another path.
   if (isCopy) await removeContainer(engine, name, signal)
   if ((await orNull(inspectContainer(engine, name, signal))) === null)
-    await createContainer(engine, body, { about: subject, logins: registryAuth, name }, signal)
+    await startHelper(engine, { ...options, purpose: 'fill', needs: 'files', afterCrash: 'keep' }, signal)
   const owner = isCopy ? { uid: 0, gid: 0 } : await readContainerOwner(engine, name, signal)
   // An image that starts as root may switch to any user. It sets up an empty folder itself, as under Compose.
   const isShared = access === 'everyone' || (access === 'user' && owner.uid === 0 && files.length > 0)

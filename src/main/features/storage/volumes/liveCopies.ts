@@ -12,7 +12,7 @@ import { replaces, resolveNode } from '../../../../shared/swarm/nodeIdentity.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { currentNodeId, findCurrentCopy, movesSince } from '../../../core/state/health/dataFacts.ts'
-import { isScratch } from '../replaceData/scratchContainers.ts'
+import { isScratch } from '../../../core/containers/scratchContainers.ts'
 import type { DriverConfig } from './volumeLocation.ts'
 
 type MoveFacts = Pick<ClusterState, 'nodes' | 'dataFacts'> & Partial<Pick<ClusterState, 'info'>>

@@ -16,9 +16,9 @@ import { copyLabel } from '../migration/copyVolumeData.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { cleanPath, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import { isScratch } from '../replaceData/scratchContainers.ts'
 import { listBoundVolumes, usesPath } from '../mounts/hostMounts.ts'
 import { isPassiveFileHelper, removePassiveFileHelpers } from '../../../core/containers/fileHelpers.ts'
+import { isScratch } from '../../../core/containers/scratchContainers.ts'
 
 /** Returns the engine of a manager. */
 export type GetManager = (signal: AbortSignal) => Promise<Engine>

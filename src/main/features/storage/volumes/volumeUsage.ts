@@ -9,10 +9,10 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { isScratch } from '../../../core/containers/scratchContainers.ts'
 import { checkReachability } from '../../nodes/index.ts'
 import { listVolumeContainers, inspectVolume, type VolumeContainer } from './volumeApi.ts'
 import { findLiveCopies, type LiveCopies } from './liveCopies.ts'
-import { isScratch } from '../replaceData/scratchContainers.ts'
 import { resolveNode } from '../../../../shared/swarm/nodeIdentity.ts'
 
 export interface VolumeInstance {

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { DockerApiError } from '../../../../demo/dockerApiError.ts'
-import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { DockerApiError } from '../../../demo/dockerApiError.ts'
+import { FakeNode } from '../../../testing/backups/fakeNode.ts'
 import {
   cleanUpScratch,
   pauseContainer,
@@ -10,6 +10,7 @@ import {
   scratchLabel,
   scratchLabels,
   uninterruptibleLabel,
+  pausedLabel,
 } from './scratchContainers.ts'
 
 test('the cleanup removes a container that was left during an outage, but not one that is in use', async () => {
@@ -44,7 +45,7 @@ test.each([
 ])('the cleanup ends a pause only if its helper is abandoned: %s', async (_, labels, states) => {
   const node = new FakeNode()
   node.addContainer('web', {}, 'paused')
-  node.addContainer('helper', { Labels: { ...scratchLabels(['web']), ...labels } })
+  node.addContainer('helper', { Labels: { ...scratchLabels(), [pausedLabel]: 'web', ...labels } })
   await cleanUpScratch(node.engine, signal)
   expect([...node.containers.values()].map(({ state }) => state)).toEqual(states)
 })

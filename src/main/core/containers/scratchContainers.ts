@@ -1,38 +1,47 @@
-// Manages the temporary containers of backups and restores. A label on each container identifies the
-// Swarmdeck process that created it. This allows cleanup after a crash.
+// Recognizes and removes helper containers. A label identifies the Swarmdeck process that created each one, which
+// allows cleanup after a crash.
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import { abortAfter } from '../../../../shared/util/withTimeout.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { labelMap, list, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
-import { listContainers, controlContainer } from '../../../core/docker/api/containers.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
-import type { Host } from '../../../core/hosts/host.ts'
-import { removeContainer } from '../../../core/containers/createContainer.ts'
-import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
+import type { Engine } from '../docker/engine.ts'
+import { labelMap, list, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
+import { listContainers, controlContainer } from '../docker/api/containers.ts'
+import { isNotFound } from '../docker/notFound.ts'
+import type { Host } from '../hosts/host.ts'
+import { removeContainer } from './createContainer.ts'
+import { hasInstanceExited, createInstanceId } from '../store/processInstance.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
-/**
- * A label on the backup's temporary container. Its value lists the containers that the backup paused, by ID.
- */
-const pausedLabel = 'swarmdeck.backup-paused'
+/** On a backup's helper. Its value lists the containers that the backup paused, by ID. */
+export const pausedLabel = 'swarmdeck.backup-paused'
 /** Marks containers that must run to completion, even if the process that started them has exited. */
 export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
 const currentProcess = createInstanceId()
 
-export const scratchLabels = (paused: readonly string[] = []): Record<string, string> => ({
+export const scratchLabels = (): Record<string, string> => ({
   [scratchLabel]: `${hostname()} ${currentProcess}`,
-  ...(paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }),
 })
 
+export type HelperPurpose =
+  | 'backup'
+  | 'move'
+  | 'folder'
+  | 'fill'
+  | 'keep'
+  | 'copy'
+  | 'script'
+  | 'check'
+  | 'files'
+  | 'debug'
+
 export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
-const NAME_PREFIX = 'swarmdeck-backup-'
-/** Generates a name for a temporary container. `isScratch` recognizes these containers by the name's prefix. */
-export const createScratchName = (): string => NAME_PREFIX + randomBytes(6).toString('hex')
+export const createScratchName = (purpose: HelperPurpose = 'backup'): string =>
+  `swarmdeck-${purpose}-${randomBytes(6).toString('hex')}`
+/** Whether the container is a helper that does not count as a user of the data that it mounts. */
 export const isScratch = ({ name }: { readonly name: string }): boolean =>
-  name.startsWith(NAME_PREFIX) || name.startsWith(MOVE_HELPER_PREFIX)
+  /^swarmdeck-(?:backup|move|folder)-/.test(name)
 
 const containerRecord = z.object({
   Id: z.string(),
@@ -50,15 +59,19 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
   return hasInstanceExited({ program: instanceIdParts.join(' '), at: createdAt }, currentProcess, isAlive)
 }
 
-const REMOVE_TIMEOUT_MS = 20_000
 /** The names or IDs of this process's containers that could not be removed. */
 const unremoved = new Set<string>()
 
 /** Never throws. If the node does not respond, the next `cleanUpScratch` removes the container. */
-export async function removeScratch(host: Pick<Host, 'engine'>, container: string): Promise<void> {
-  const signal = abortAfter(REMOVE_TIMEOUT_MS)
+export async function removeScratch(
+  host: Pick<Host, 'engine'>,
+  container: string,
+  timeoutMs = 20_000,
+): Promise<void> {
+  const signal = abortAfter(timeoutMs)
   try {
     await removeContainer(await host.engine(signal), container, signal)
+    unremoved.delete(container)
   } catch {
     unremoved.add(container)
   }
@@ -69,7 +82,7 @@ export async function removeScratch(host: Pick<Host, 'engine'>, container: strin
  * containers that they left paused.
  */
 export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
-  const subject = 'leftover backup containers'
+  const subject = 'leftover helper containers'
   const containers = await listContainers(engine, signal, {
     all: true,
     filters: { label: [scratchLabel] },
