@@ -206,7 +206,7 @@ it.each<[string, string[], Scenario]>([
   ],
   [
     'logs and temporary files in code',
-    ['A /app/debug.log', 'A /app/tmp/pids/a', 'A /app/celerybeat-schedule.db'],
+    ['A /app/debug.log', 'A /app/nohup.out', 'A /app/tmp/pids/a', 'A /app/celerybeat-schedule.db'],
     code,
   ],
   ['empty folders and mount points', ['A /app/media/2027 empty'], getsVolume],

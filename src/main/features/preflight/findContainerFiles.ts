@@ -24,7 +24,7 @@ const MAX_START_MS = 10 * 60_000
 const GENERATED =
   /\/(?:__pycache__|node_modules|\.?venv|\.git|\.next|\.nuxt|\.svelte-kit|staticfiles|[^/]*\.egg-info|(?:[^/]*[._-])?caches?)\/|\.(?:pyc|pid|tsbuildinfo)$|-shm$|\/celerybeat-schedule[^/]*$/i
 const TEMPORARY =
-  /\/\.?(?:te?mp|logs?|sessions|framework)\/|\.(?:log(?:\.[\d-]+)?(?:\.gz)?|te?mp|lock|cache)$/i
+  /\/\.?(?:te?mp|logs?|sessions|framework)\/|\.(?:log(?:\.[\d-]+)?(?:\.gz)?|te?mp|lock|cache)$|\/nohup\.out$/i
 const BUILD_OUTPUT = /\/(?:dist|build|vendor|assets|_?static|target)\//
 const DOCUMENT = /\.(?:jpe?g|png|gif|webp|heic|pdf|docx?|xlsx?|csv|zip|mp[34]|mov)$/i
 /** Applies if the mount's target is unknown. */
