@@ -171,6 +171,8 @@ export function createFolderSwarm(
     repository,
     state,
     pathOf,
+    /** A program in this folder replaces the node's. */
+    bin,
     deploy,
     commit: (changed: Parameters<TestRepository['commit']>[1]) => repository.commit('Change', changed),
     /** Writes as the app would. */

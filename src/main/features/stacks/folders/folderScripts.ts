@@ -113,6 +113,7 @@ const REMOVE = 'remove() { rm -f "$1"; rmdir -p "${1%/*}" 2>/dev/null || :; }'
 
 /**
  * Fills the folder `to` with the files that the node already has, and returns the paths that it still lacks.
+ * A path with a line break always counts as missing, because `md5sum` cannot list it.
  * @param from another copy, or `volume`, of which only the manifest's paths are read
  */
 export async function copyUnchanged(
@@ -128,14 +129,14 @@ export async function copyUnchanged(
   const text = `mkdir -p ${to}
 ${from === undefined ? '' : `[ -n "$(ls -A ${to})" ] || { ${copy}; } 2>/dev/null || :`}
 cd ${to}
-find . ! -type f ! -type d -print0 | xargs -0 rm -f
+find . ! -type d \\( ! -type f -o -path '*[\r\n]*' \\) -print0 | xargs -0 rm -f
 chmod -R a+rX .
 find . -type f -print0 | xargs -0 -r md5sum`
   const output = Buffer.from(await runScript(shell, { name: 'reuse', text }, signal), 'latin1').toString()
   const present = new Set<string>()
   const others: string[] = []
   // GNU md5sum starts a line with a backslash if it escapes the name.
-  for (const [, escape, hash, name = ''] of output.matchAll(/^(\\?)([0-9a-f]{32}) {2}\.\/(.*)$/gm)) {
+  for (const [, escape, hash, name = ''] of output.matchAll(/^(\\?)([0-9a-f]{32}) {2}\.\/([^\n]*)/gm)) {
     const path = escape ? name.replaceAll('\\\\', '\\') : name
     if (manifest.get(path)?.hash === hash) present.add(path)
     else if (!manifest.has(path)) others.push(path)
@@ -161,10 +162,16 @@ export async function unpackFiles(
   { manifest, paths }: { readonly manifest: Manifest; readonly paths: readonly string[] },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const sums = paths.map((path) => `${quoteBytes(manifest.get(path)?.hash ?? '')} ${quote(path)}`)
+  const toSum = (path: string) => `${quoteBytes(manifest.get(path)?.hash ?? '')} ${quote(path)}`
+  const { listed = [], single = [] } = Object.groupBy(paths, (path) =>
+    /[\r\n]/.test(path) ? 'single' : 'listed',
+  )
   const text = `cd ${to}
 tar -xf - && cat >/dev/null
-printf '%s  %s\\n' ${sums.join(' ')} | md5sum -c >/dev/null 2>&1 || echo differs`
+check() { [ "$(md5sum <"$2")" = "$1  -" ] || echo differs; }
+${single.map((path) => `check ${toSum(path)}`).join('\n')}
+set -- ${listed.map(toSum).join(' ')}
+[ $# = 0 ] || printf '%s  %s\\n' "$@" | md5sum -c >/dev/null 2>&1 || echo differs`
   return (await runScript(shell, { name: 'unpack', text, input: archive }, signal)) === ''
 }
 
@@ -195,9 +202,10 @@ folder() {
 }
 write() {
   folder "\${1%/*}"
-  name=\${1##*/}; new=\${1%/*}/.swarmdeck-new.\${name##*.}
+  name=\${1##*/}; name=\${name##*.}; [ \${#name} -lt 200 ] || name=
+  new=\${1%/*}/.swarmdeck-new.$name
   rm -f "$new"
-  cp "$files/$1" "$new"
+  cp "$files/$1" "$new" || { rm -f "$new"; exit 1; }
   if [ -f "$1" ]; then adopt "$new" "$1" 0777 $2; else adopt "$new" "\${1%/*}" 0666 $2; fi
   [ ! -d "$1" ] || rmdir "$1"
   mv -f "$new" "$1"

@@ -1,5 +1,14 @@
 // Takes a mounted folder from a Git checkout to its volume, with the real scripts.
-import { chmodSync, cpSync, existsSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
@@ -111,6 +120,15 @@ describe('a folder of code and uploads', { tags: ['git', 'linux'] }, () => {
       (path) => statSync(join(swarm.pathOf(), path)).mode & 0o777,
     )
     expect(modes).toEqual([0o640, 0o777, 0o666, 0o777])
+  })
+
+  test('keeps no partial file on a full disk', async () => {
+    const swarm = await deploySite()
+    swarm.commit({ 'www/a.php': 'a2' })
+    const cp = '#!/bin/sh\n/bin/cp "$@"\n[ "$1" = -a ] || { echo No space left on device >&2; exit 1; }'
+    writeFileSync(join(swarm.bin, 'cp'), cp, { mode: 0o755 })
+    await expect(swarm.deploy()).rejects.toThrow(/No space left/)
+    expect(swarm.read()).toEqual({ 'a.php': 'a1', 'b.php': 'b1' })
   })
 
   test('follows no link', async () => {
@@ -303,9 +321,24 @@ describe('a folder with more files than a stack can have', { tags: ['git', 'linu
 })
 
 describe.each(['GNU', 'BusyBox'] as const)('with %s tools', { tags: ['git', 'linux'] }, (tools) => {
+  const hasTools = needs('BusyBox', tools === 'GNU' || busybox !== null)
+
+  test('files with rare names are updated and deleted', hasTools, async () => {
+    const names = ['new\nline.php', 'a\rb', 'x'.repeat(245), `a.${'x'.repeat(245)}`]
+    const withText = (text: string | null) => Object.fromEntries(names.map((name) => [`www/${name}`, text]))
+    const swarm = createFolderSwarm({ ...compose(), 'www/a.php': 'a', ...withText('1') }, tools)
+    await swarm.deploy()
+    swarm.commit(withText('2'))
+    await swarm.deploy()
+    expect(names.map((name) => swarm.read()[name])).toEqual(['2', '2', '2', '2'])
+    swarm.commit(withText(null))
+    await swarm.deploy()
+    expect(swarm.read()).toEqual({ 'a.php': 'a' })
+  })
+
   test(
     'files cross the link once, and a rollback after a move gets them from the other node',
-    needs('BusyBox', tools === 'GNU' || busybox !== null),
+    hasTools,
     async () => {
       const first = { 'www/a.php': 'a1', 'www/b \\c.php': 'b1', 'www/large.jpg': 'x'.repeat(200_000) }
       const swarm = createFolderSwarm({ ...compose(), ...first }, tools)
