@@ -1,4 +1,5 @@
 // The service label that takes the place of Compose's `depends_on`, such as `db:healthy,migrate:completed`.
+import { STACK_LABEL } from '../util/dockerLabels.ts'
 
 export const AFTER_LABEL = 'swarmdeck.after'
 
@@ -21,6 +22,12 @@ export function parseStartOrder(label: string): Dependency[] | null {
   }
   return dependencies
 }
+
+/** Returns the full names of the services that must complete before the service with these labels. */
+export const listAwaitedJobs = (labels: Readonly<Record<string, string | undefined>>): string[] =>
+  (parseStartOrder(labels[AFTER_LABEL] ?? '') ?? []).flatMap(({ service, condition }) =>
+    condition === 'completed' ? `${labels[STACK_LABEL] ?? ''}_${service}` : [],
+  )
 
 export const formatStartOrder = (dependencies: readonly Dependency[]): string =>
   dependencies.map(({ service, condition }) => `${service}:${condition}`).join(',')

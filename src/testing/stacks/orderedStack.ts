@@ -23,8 +23,8 @@ export const asMigration = (label: string, service: object) => ({
 export function orderedStack(app: LabApp, stack: string, resolveImage: 'always' | 'never' = 'never') {
   const client = clientOf(app)
   const { connectionId } = app
-  const toSource = (services: object) => ({
-    files: [{ path: 'stack.yml', text: stringify({ services, volumes: { data: {} } }) }],
+  const toSource = (services: object, others: object = {}) => ({
+    files: [{ path: 'stack.yml', text: stringify({ services, volumes: { data: {} }, ...others }) }],
     compose: ['stack.yml'],
   })
   const plan = (services: object) =>

@@ -14,6 +14,8 @@ export interface ProposedService {
   readonly restarts: boolean
   /** True if the old tasks are stopped directly, so the service's update order does not apply. */
   readonly stopsFirst?: boolean
+  /** Set if the change is part of a stack's deploy or rollback. */
+  readonly partOf?: 'deploy' | 'rollback'
   /** True if Docker may use the rollback order instead of the update order. */
   readonly isRollback?: boolean
   /** True if a temporary placement constraint cannot keep the new tasks on their nodes, or must not. */

@@ -11,6 +11,7 @@ import {
   textOf,
   withPath,
 } from '../../../shared/util/json.ts'
+import { withoutHold } from '../state/read/heldJob.ts'
 
 /** Network names by ID. */
 export type NetworkNames = ReadonlyMap<string, string>
@@ -71,8 +72,9 @@ const sortKeyOf = (path: readonly string[], item: unknown): string =>
   path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stableStringify(item)
 
 /** @param networks used to replace network IDs in the spec with names */
-export function canonicalizeSpec(spec: ServiceSpec, networks: NetworkNames): ServiceSpec {
-  // A repeated certificate request is not a change of the service.
+export function canonicalizeSpec(stored: ServiceSpec, networks: NetworkNames): ServiceSpec {
+  // Neither a job's hold nor a repeated certificate request is a change of the service.
+  const spec = withoutHold(stored)
   const { [retryLabelKey(spec.Name ?? '')]: _, ...Labels } = spec.Labels ?? {}
   let result: ServiceSpec = recordOf(prune('', { ...spec, Labels }, false))
   const mode = spec.Mode ?? {}

@@ -123,9 +123,10 @@ describe.skipIf(!canStartLab)('a stack with a built image', { timeout: 400_000 }
   test('is rebuilt from a backup, and then needs no build', async () => {
     const operation = await rebuild(backups.get(true) ?? '')
     expect(operation.state, formatOperation(operation)).toBe('converged')
-    expect(await visit(stack)).toBe('node2 built migrated migrated')
+    expect(await visit(stack)).toBe('node2 built migrated')
     await expectSettled(app)
-    expect(await up()).toContain('No changes')
+    expect(await up()).not.toContain('Built')
+    expect(await visit(stack)).toBe('node2 built migrated migrated')
   })
 
   test('gets its data back without the image, and runs after the next build', async () => {

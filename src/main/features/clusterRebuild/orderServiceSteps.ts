@@ -3,8 +3,8 @@ import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
+import { toHeldSpec, withoutHold } from '../../core/state/read/heldJob.ts'
 import { findMigrations, readStartOrder } from '../stacks/index.ts'
 import { isolateFailures } from './rebuildPlan.ts'
 
@@ -17,7 +17,7 @@ interface ServiceSteps {
   /** The specs that `createStep` sends, by name. */
   readonly finalSpecs: Map<string, RawSpec>
   readonly createStep: (mapped: RawSpec) => Step
-  readonly checkStep: (spec: RawSpec, isBlocking: boolean, awaitsJob?: boolean) => Step
+  readonly checkStep: (spec: RawSpec, isBlocking: boolean) => Step
 }
 
 export function orderServiceSteps({
@@ -32,7 +32,6 @@ export function orderServiceSteps({
   const order = readStartOrder(specs)
   const migrations = findMigrations(specs)
   const listDependencies = ({ Name }: RawSpec): string[] => [...(order.get(Name)?.keys() ?? [])]
-  const stopped = new Set(specs.filter(isStoppedSpec).map(({ Name }) => Name))
   const awaited = new Set(services.flatMap(({ spec }) => listDependencies(spec)))
   const isNewDatabase = (spec: RawSpec): boolean =>
     !unchecked.includes(spec) && databaseStorage(spec) !== null
@@ -51,12 +50,9 @@ export function orderServiceSteps({
             'operation.failed',
             `${spec.Name} was not created, because it needs ${formatList(missing)}.`,
           )
-        // In a stopped stack, a migration would fail without its database. The next deploy runs it.
-        if (migrations.has(spec.Name) && listDependencies(spec).some((name) => stopped.has(name)))
-          finalSpecs.set(spec.Name, {
-            ...(finalSpecs.get(spec.Name) ?? spec),
-            Mode: { Replicated: { Replicas: 0 } },
-          })
+        // A backup does not say whether its data has the migration's result, so the next deploy runs it.
+        if (migrations.has(spec.Name) && withoutHold(spec).Mode?.Replicated?.Replicas !== 0)
+          finalSpecs.set(spec.Name, rawSpec.parse(toHeldSpec(finalSpecs.get(spec.Name) ?? spec, 'failed')))
         return step.run(tools, signal)
       },
     })
@@ -68,7 +64,7 @@ export function orderServiceSteps({
         ...services.filter(({ spec }) => getRank(spec) === rank).map(create),
         ...specs
           .filter((spec) => getRank(spec) === rank && isBlocking(spec))
-          .map((spec) => checkStep(spec, true, migrations.has(spec.Name))),
+          .map((spec) => checkStep(spec, true)),
       ]),
     ...specs.filter((spec) => !isBlocking(spec)).map((spec) => checkStep(spec, false)),
   ]

@@ -232,7 +232,7 @@ function createSteps(
   const images = new Map<string, string>()
   const createStep = createServiceSteps({ definition, restores: data.restores, images }, specs, tools)
   const read = createBatchReader()
-  const checkStep = (spec: RawSpec, isBlocking: boolean, awaitsJob = false): Step => {
+  const checkStep = (spec: RawSpec, isBlocking: boolean): Step => {
     const name = spec.Name
     const [node, ...others] = data.findDataNodes(name)
     const restores = data.restores.filter(
@@ -241,7 +241,7 @@ function createSteps(
     return isolate(
       [name],
       checkServiceStep(
-        { name, restores, logins: secrets.findChangedCredentials(spec), isBlocking, awaitsJob, read },
+        { name, restores, logins: secrets.findChangedCredentials(spec), isBlocking, read },
         tools,
       ),
     )

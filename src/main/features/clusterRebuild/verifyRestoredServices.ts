@@ -25,13 +25,11 @@ interface ServiceCheck {
   readonly logins: readonly ChangedCredentials[]
   /** If true, later steps wait until this check has finished. */
   readonly isBlocking: boolean
-  /** By default, the check does not wait for a job to finish. */
-  readonly awaitsJob?: boolean
   readonly read: ReturnType<typeof createBatchReader>
 }
 
 export const checkServiceStep = (
-  { name, restores, logins, isBlocking, awaitsJob = false, read }: ServiceCheck,
+  { name, restores, logins, isBlocking, read }: ServiceCheck,
   tools: RebuildTools,
 ): Step => ({
   title: `Check ${name}`,
@@ -42,14 +40,14 @@ export const checkServiceStep = (
     const [obstacle] = replicasOf(spec) === 0 ? [] : findUnschedulable([{ name, spec }], [...nodes.values()])
     if (obstacle) throw new AppError('operation.failed', obstacle.message, { hint: obstacle.hint })
     yield { detail: 'Waiting for the service’s tasks', isAccepted: !isBlocking }
-    const poller = watchUnlessUnschedulable(id, false, { read, skipJob: !awaitsJob }, UNSCHEDULABLE_AFTER_MS)
+    const poller = watchUnlessUnschedulable(id, false, { read, skipJob: true }, UNSCHEDULABLE_AFTER_MS)
     const result = yield* watch(steps, signal, poller)
     if (result === null) return { state: 'stopped' }
     const service = steps.state().services.get(id)
     if (result.state !== 'converged' || service === undefined)
       throw new AppError(
         'operation.failed',
-        `${name} ${awaitsJob ? 'did not complete' : `is not ${result.progress?.done ? 'fully ' : ''}running`}. ${result.detail}.`,
+        `${name} is not ${result.progress?.done ? 'fully ' : ''}running. ${result.detail}.`,
         {
           hint: `Check the tasks and logs of ${name}.`,
         },

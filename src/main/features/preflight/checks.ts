@@ -41,6 +41,7 @@ import { checkSplitFolders } from './checkSplitFolders.ts'
 import { checkHostGateway } from './checkHostGateway.ts'
 import { checkHostPaths } from './checkHostPaths.ts'
 import { checkPortHolders } from './checkPortHolders.ts'
+import { checkMigrations } from './checkMigrations.ts'
 
 export const CHECKS: readonly Check[] = [
   checkStoppedStack,
@@ -71,6 +72,7 @@ export const CHECKS: readonly Check[] = [
   checkHostPaths,
   checkImage,
   checkStaleDigest,
+  checkMigrations,
   checkRoutes,
   checkDomainOwners,
   checkProxyNetwork,

@@ -35,7 +35,12 @@ export async function restartService(
     if (isUnattended) assertHasTasksToRun(normalizeService(raw))
     return specForRestart(raw)
   }
-  const { before, warnings } = await updateServiceSpec(engine, action.service, { apply }, signal)
+  const { before, warnings } = await updateServiceSpec(
+    engine,
+    action.service,
+    { apply, mayRunJob: true },
+    signal,
+  )
   const service = normalizeService(before)
   const { name } = service
   return {

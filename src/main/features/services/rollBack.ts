@@ -75,7 +75,7 @@ export async function rollbackService(
     // A built-in rollback ignores the request's body, so send the current spec, as the Docker CLI does.
     canUseNativeRollback
       ? { query: { rollback: 'previous' }, apply: ({ Spec }) => Spec }
-      : { apply: (current) => readTarget(engine, current, signal) },
+      : { apply: (current) => readTarget(engine, current, signal), mayRunJob: true },
     signal,
   )
   const { Name: name } = before.Spec

@@ -91,7 +91,7 @@ export async function updateServiceAndStackFile(
   const { before, warnings } = await updateServiceSpec(
     context.engine,
     action.service,
-    { registryAuth: image?.registryAuth, apply: ({ Spec }) => buildRequest(Spec) },
+    { registryAuth: image?.registryAuth, apply: ({ Spec }) => buildRequest(Spec), mayRunJob: true },
     context.signal,
   )
   const after = buildSpec(before.Spec)

@@ -7,6 +7,8 @@ import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { recordOf } from '../../../shared/util/json.ts'
 import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
+import { LAST_RUN_LABEL } from '../../../shared/model/swarm/service.ts'
+import { holdJob } from './holdJob.ts'
 
 export interface SpecChange {
   /**
@@ -14,6 +16,8 @@ export interface SpecChange {
    * called again for each retry.
    */
   readonly apply: (service: RawService) => RawSpec | Promise<RawSpec>
+  /** True if the user has asked for this change of this service, which may then run a job. See `holdJob`. */
+  readonly mayRunJob?: boolean
   readonly query?: Readonly<Record<string, string>>
   /**
    * The X-Registry-Auth header. If omitted, the service keeps its credentials as long as its image stays in
@@ -41,7 +45,10 @@ export async function updateServiceSpec(
   let name = reference
   const update = async (): Promise<ChangedService> => {
     const before = await readService(engine, reference, signal)
-    const requested = preservePlacement(before.Spec, await change.apply(before))
+    const applied = preservePlacement(before.Spec, await change.apply(before))
+    const requested = change.mayRunJob
+      ? withoutLastRun(applied)
+      : await holdJob(engine, before, applied, signal)
     const spec = dropUnusableSwapLimit(requested)
     const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
     name = before.Spec.Name
@@ -58,6 +65,12 @@ export async function updateServiceSpec(
   const describeConflict = () =>
     `Could not update ${name} after ${MAX_UPDATE_ATTEMPTS} attempts because someone else keeps changing it.`
   return retryOnConflict(update, signal, describeConflict)
+}
+
+/** After a direct change, the result of the last run no longer belongs to the spec. */
+function withoutLastRun(spec: RawSpec): RawSpec {
+  const { [LAST_RUN_LABEL]: lastRun, ...Labels } = spec.Labels ?? {}
+  return lastRun === undefined ? spec : { ...spec, Labels }
 }
 
 /** Docker rejects a swap limit without a memory limit. */

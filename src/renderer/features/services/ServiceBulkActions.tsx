@@ -26,6 +26,7 @@ import {
   getScaleDisabledReason,
 } from './serviceHelpers.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
+import { hasJobLabel, isRunOnce } from '../../../shared/model/swarm/service.ts'
 
 export interface ServiceBulkActionsProps {
   readonly services: readonly Service[]
@@ -40,6 +41,8 @@ export function ServiceBulkActions({ services }: ServiceBulkActionsProps) {
     const ineligible = services.find((service) => getReason(service) !== null)
     return ineligible === undefined ? null : `${ineligible.name}: ${getReason(ineligible) ?? ''}`
   }
+  // Restarting a whole stack must not run its migrations.
+  const servers = services.filter((service) => !isRunOnce(service) || !hasJobLabel(service))
   return (
     <>
       <Button
@@ -67,7 +70,7 @@ export function ServiceBulkActions({ services }: ServiceBulkActionsProps) {
         Update images…
       </ActionButton>
       <ActionButton
-        action={services.map(toRestartAction)}
+        action={(servers.length > 0 ? servers : services).map(toRestartAction)}
         icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
       >
         Restart…

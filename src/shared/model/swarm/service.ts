@@ -328,6 +328,8 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 /** Marks the migration for a command before each release. Its value is the key of the service that it precedes. */
 export const BEFORE_LABEL = 'swarmdeck.before'
+/** Marks a run-once service that has 0 replicas so that a change does not run it. The value is `complete` or `failed`. */
+export const LAST_RUN_LABEL = 'swarmdeck.last-run'
 
 /** Marks a service that Swarmdeck creates and removes within one operation, such as the test of a share. */
 export const TEMPORARY_LABEL = 'swarmdeck.temporary'

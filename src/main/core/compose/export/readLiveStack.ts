@@ -22,6 +22,7 @@ import {
   type LiveService,
   type LiveStack,
 } from './deployedObjectSchemas.ts'
+import { withoutHold } from '../../state/read/heldJob.ts'
 
 export interface ExportOptions {
   /** Exports the whole stack. */
@@ -93,7 +94,7 @@ export async function readLiveStack(
 
 /** A stopped service is exported with the settings that it has when it runs. */
 const startedService = z.preprocess(
-  (raw) => ({ ...recordOf(raw), Spec: toStartedSpec(recordOf(getPath(raw, 'Spec'))) }),
+  (raw) => ({ ...recordOf(raw), Spec: withoutHold(toStartedSpec(recordOf(getPath(raw, 'Spec')))) }),
   liveService,
 )
 

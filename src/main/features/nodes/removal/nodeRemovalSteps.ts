@@ -21,6 +21,8 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { isTransientLeaveError } from '../../../core/jobs/retryPolicy.ts'
+import { hasJobLabel, isIdleRunOnce } from '../../../../shared/model/swarm/service.ts'
+import { updateServiceSpec } from '../../services/index.ts'
 
 /** Rechecks the quorum, demotes the node and waits until it is no longer a manager. */
 export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperationStatus): Step {
@@ -206,14 +208,22 @@ export function removeStep(
   return {
     title: `Remove ${hostname} from the list`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
-      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
-        orNull(
-          deleteNode(engine, id, timeoutSignal, {
-            force,
-            about: `node ${hostname}`,
-          }),
-        ),
-      )
+      const result = yield* retryRequest(tools, signal, async (engine, each) => {
+        // Swarm deletes the node's tasks, and would then run a finished migration again.
+        const { services, tasks } = tools.state()
+        const used = new Set(tasks.values().flatMap((task) => (task.nodeId === id ? [task.serviceId] : [])))
+        for (const job of services.values())
+          if (used.has(job.id) && isIdleRunOnce(job) && hasJobLabel(job) && job.mode.kind === 'replicated')
+            await orNull(
+              updateServiceSpec(
+                engine,
+                job.id,
+                { apply: ({ Spec }) => ({ ...Spec, Mode: { Replicated: { Replicas: 0 } } }) },
+                each,
+              ),
+            )
+        return orNull(deleteNode(engine, id, each, { force, about: `node ${hostname}` }))
+      })
       if (result === null) return { state: 'stopped' }
       status.summary = describeRemoval(hostname, plan, status)
       return { state: 'done', detail: 'The node is no longer listed' }

@@ -8,7 +8,7 @@ import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 
 export interface DesiredService extends Pick<
   ProposedService,
-  'reusesImage' | 'canKeepImage' | 'unfilledVolumes' | 'project' | 'predecessor'
+  'partOf' | 'reusesImage' | 'canKeepImage' | 'unfilledVolumes' | 'project' | 'predecessor'
 > {
   /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
   readonly defersCredentials?: boolean

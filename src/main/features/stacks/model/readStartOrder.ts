@@ -1,5 +1,10 @@
 // Reads from service specs which services wait for which.
-import { AFTER_LABEL, parseStartOrder, type Dependency } from '../../../../shared/compose/startOrder.ts'
+import {
+  listAwaitedJobs,
+  AFTER_LABEL,
+  parseStartOrder,
+  type Dependency,
+} from '../../../../shared/compose/startOrder.ts'
 import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
@@ -50,9 +55,7 @@ export const runsOnce = (spec: ServiceSpec): boolean =>
 
 /** A migration is a replicated run-once service that another service waits for with `completed`. */
 export function findMigrations(specs: readonly ServiceSpec[]): Set<string> {
-  const awaited = specs
-    .flatMap((spec) => readDependencies(spec) ?? [])
-    .flatMap(({ service, condition }) => (condition === 'completed' ? service : []))
+  const awaited = specs.flatMap((spec) => listAwaitedJobs(spec.Labels ?? {}))
   return new Set(
     specs
       .filter(runsOnce)

@@ -56,7 +56,9 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
   const compared = images.size === 0 ? rebuilt : planServices({ ...input, builds: localBuilds, images })
   const migrations = await planMigrations(compared, options, deps, deps.signal)
   const services = migrations.services.map((each) =>
-    rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
+    rollbackTarget === undefined
+      ? each
+      : { ...each, partOf: 'rollback' as const, reusesImage: each.lookup !== null, canKeepImage: false },
   )
 
   const orphans = stackServices.filter((each) => !services.some(({ name }) => name === each.name))

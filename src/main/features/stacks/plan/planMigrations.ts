@@ -3,7 +3,6 @@
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { BEFORE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
@@ -19,11 +18,10 @@ import { planService, type ComparedService } from './planServices.ts'
 import { networkNames, type LiveService, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { findMigrations } from '../model/readStartOrder.ts'
+import { findLastRun, type LastRun } from '../../../core/state/read/heldJob.ts'
 
 const REPLICAS = ['Mode', 'Replicated', 'Replicas']
 const FORCE_UPDATE = ['TaskTemplate', 'ForceUpdate']
-
-type LastRun = 'complete' | 'running' | 'failed'
 
 interface MigrationDeps {
   readonly engine: Engine
@@ -49,8 +47,11 @@ export async function planMigrations(
     const { name, spec, live, item } = service
     if (!migrations.has(name) || spec.Mode?.Replicated?.Replicas === 0) return service
     const lastRun = live === null ? 'failed' : await readLastRun(live, deps, signal)
-    if (!isRollback && (lastRun === 'failed' || item.fields.length > 0 || mountsProject(spec, project)))
-      return withNewRun(service, lastRun)
+    // A new build of a local image has the same name.
+    const isRebuilt = compared.some((each) => each.item.isRebuilt === true && each.image === service.image)
+    const hasChanged = item.fields.length > 0 || isRebuilt
+    if (!isRollback && (lastRun === 'failed' || hasChanged || mountsProject(spec, project)))
+      return withNewRun(service, lastRun, hasChanged)
     if (isRollback && (lastRun !== 'complete' || item.fields.length > 0))
       findings.push(...checkRollback(name, rollbackTarget))
     return withoutRun(service, lastRun, isRollback, deps.live)
@@ -129,16 +130,13 @@ const checkRollback = (name: string, { revision }: StoredRevision): PlanFinding[
 
 /** Reads the tasks from Docker, because the cluster state may still show the run before the last. */
 async function readLastRun(
-  { id, name }: LiveService,
+  { id, name, spec }: LiveService,
   { engine, history }: MigrationDeps,
   signal: AbortSignal,
 ): Promise<LastRun> {
   const names = { service: () => undefined, nodeName: () => undefined }
-  const tasks = newestPerSlot(await readTasks(engine, { service: [id] }, names, signal))
-  const hasFailed = ({ phase, error }: Task): boolean =>
-    phase === 'failed' || phase === 'ended' || (phase === 'pending' && error !== null)
-  if (tasks.some(hasFailed)) return 'failed'
-  if (tasks.length > 0) return tasks.every(({ phase }) => phase === 'complete') ? 'complete' : 'running'
+  const lastRun = findLastRun(spec, newestPerSlot(await readTasks(engine, { service: [id] }, names, signal)))
+  if (lastRun !== null) return lastRun
   // Swarm has deleted the tasks, for example with their node. The deploy that ran them has the result.
   const deploy = history.find(({ document }) =>
     document.plan?.items.some((item) => item.name === name && item.verb !== 'leave'),
@@ -164,7 +162,7 @@ function mountsProject(
 
 const RERUN_REASONS: Record<LastRun, string> = {
   running: ', after its current run has finished',
-  failed: ', because its last run did not complete',
+  failed: ', because its last run is not known to have completed',
   complete: ', because its mounted files may have changed',
 }
 
@@ -172,13 +170,13 @@ const RERUN_REASONS: Record<LastRun, string> = {
  * Gives the run a task template that no earlier task has. Otherwise, Docker could skip the run, or list an earlier
  * task and its exit code as current. Unlike the counter, the version also increases in `docker service rollback`.
  */
-function withNewRun(service: ComparedService, lastRun: LastRun): ComparedService {
+function withNewRun(service: ComparedService, lastRun: LastRun, hasChanged: boolean): ComparedService {
   const { spec, live } = service
   const source = spec.Labels?.[BEFORE_LABEL]
   const item = { ...service.item, ...(source && { runsBefore: source }) }
   const subject = source ? `The command before the release of ${source}` : 'The migration'
   if (live === null) return { ...service, item: { ...item, note: `${subject} will run` } }
-  const note = `${subject} will run again${item.fields.length > 0 && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
+  const note = `${subject} will run again${hasChanged && lastRun !== 'running' ? '' : RERUN_REASONS[lastRun]}`
   const counter = Math.max((live.spec.TaskTemplate?.ForceUpdate ?? 0) + 1, live.version)
   return {
     ...service,

@@ -195,6 +195,7 @@ export function proposeDeploy(
         before: live?.spec ?? null,
         after: spec,
         restarts: restarting.has(name),
+        partOf: each.partOf ?? 'deploy',
         lookup,
         reusesImage,
         canKeepImage,

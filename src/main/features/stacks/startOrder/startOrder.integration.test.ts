@@ -12,6 +12,7 @@ import { asMigration, orderedStack, waitingFor } from '../../../../testing/stack
 import { createProjectFolder } from '../../../../testing/stacks/projectFolder.ts'
 import { testPipeline } from '../../../../testing/stacks/testPipeline.ts'
 import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 beforeAll(startFastClock)
@@ -347,6 +348,76 @@ describe('a migration', () => {
     expect(await stack.countRuns()).toBe(1)
   })
 
+  it.each([
+    ['1', []],
+    ['broken', ['update held_web', 'update held_migrate']],
+  ])('with the image %s does not run in a secret’s rotation, but keeps its result', async (tag, changes) => {
+    const stack = open('held')
+    const secret = `key-${tag}`
+    await runToSuccess(demo, { kind: 'secret.create', name: secret, data: { from: 'text', text: 'a' } })
+    const deploy = async (web: string, key: string) => {
+      const services = app(web, tag)
+      const source = stack.toSource(
+        { ...services, migrate: { ...services.migrate, secrets: ['key'] } },
+        { secrets: { key: { external: true, name: key } } },
+      )
+      const request = { connectionId: demo.connectionId, stack: 'held', source }
+      return clientOf(demo).stacks.plan({ ...request, resolveImage: 'never' })
+    }
+    await stack.deploy(app('0'))
+    await demo.runToEnd({ kind: 'stack.deploy', stack: 'held', plan: (await deploy('1', secret)).id })
+    await runToSuccess(demo, { kind: 'secret.rotate', secret, data: { from: 'generated' } })
+    expect(await stack.countRuns()).toBe(0)
+    expect(JSON.stringify(await stack.drift())).not.toMatch(/replicas|last-run/)
+    const { items } = await deploy('1', `${secret}_v2`)
+    expect(items.flatMap(({ verb, name }) => (verb === 'leave' ? [] : `${verb} ${name}`))).toEqual(changes)
+  })
+
+  it('is not interrupted by another change, and runs if the user asks for it', async () => {
+    const stack = open('busy')
+    await stack.deploy(app('1'))
+    const run = await demo.run({ kind: 'service.restart', service: 'busy_migrate' })
+    const mount = { kind: 'volume.mount', service: 'busy_migrate', name: 'extra', target: '/x' } as const
+    await expect(demo.run({ ...mount, stackFile: false })).rejects.toThrow('busy_migrate is still running')
+    expect([(await stack.finish(run)).state, await stack.countRuns()]).toEqual(['converged', 2])
+  })
+
+  it('is not skipped by a new image, and not run by a service’s rollback', async () => {
+    const stack = open('image')
+    const release = (tag: string) => ({
+      ...app(tag),
+      migrate: { ...app(tag).migrate, image: `nginx:${tag}` },
+    })
+    await stack.deploy(release('1'))
+    await stack.deploy(release('2'))
+    const change = (service: string, to: string) =>
+      demo.runToEnd({ kind: 'service.image', service, image: to, stackFile: false })
+    await expect(change('image_web', 'nginx:3')).rejects.toThrow('without its migration image_migrate')
+    await expect(demo.run({ kind: 'service.rollback', service: 'image_migrate' })).rejects.toThrow(
+      'would run outside a deploy',
+    )
+    expect((await change('image_web', 'nginx:1')).state).toBe('converged')
+    expect((await change('image_migrate', 'nginx:3')).state).toBe('converged')
+    await eventually(async () => expect((await change('image_web', 'nginx:3')).state).toBe('converged'))
+    await stack.deploy(app('1'))
+    expect((await change('image_web', 'nginx:4')).state).toBe('converged')
+  })
+
+  it('of a stored command is not skipped by an edit of the stack file', async () => {
+    const stack = open('edit')
+    const edited = (web: string, tag: string) => {
+      const { migrate, ...others } = app(web)
+      const labels = { ...migrate.deploy.labels, 'swarmdeck.before': 'web' }
+      return {
+        ...others,
+        migrate: { ...migrate, image: `nginx:${tag}`, deploy: { ...migrate.deploy, labels } },
+      }
+    }
+    await stack.deploy(edited('1', '1'))
+    expect((await stack.plan(edited('2', '1'))).outageRisks?.[0]?.text).toContain('without its migration')
+    expect((await stack.plan(edited('2', '2'))).outageRisks).toBeUndefined()
+  })
+
   it('is pinned to the node of the data that it shares', async () => {
     const volumes = ['data:/data']
     const source = orderedStack(demo, 'pins').toSource({
@@ -383,22 +454,20 @@ describe('a restore from a backup', () => {
     return demo.runToEnd({ kind: 'cluster.rebuild', scope: { kind: 'stack', stack, destination, copy } })
   }
 
-  it('follows the order, and runs no migration of a stopped stack', async () => {
+  it('follows the order, and leaves the migration to the next deploy', async () => {
     const stack = open('again')
     await stack.deploy(app('1'))
-    expect(await rebuild('again')).toMatchObject({ state: 'converged' })
-    await stack.expectOrder('db', 'migrate', 'web')
-    await runToSuccess(demo, { kind: 'stack.stop', stack: 'again' })
     expect([(await rebuild('again')).state, await stack.countRuns()]).toEqual(['converged', 0])
+    await stack.expectOrder('db', 'web')
+    expect([await stack.drift(), await stack.changes(app('1'))]).toEqual([[], ['update again_migrate']])
   })
 
-  it('does not create the dependents of a failed migration', async () => {
+  it('does not create the dependents of a failed service', async () => {
     const stack = open('lost')
     await stack.deploy(app('1'))
-    await stack.deploy(app('1', 'broken'))
-    const { error } = await rebuild('lost')
-    expect(error?.message).toMatch(/^lost_migrate did not complete.*incomplete for lost_migrate and lost_web/)
-    expect(Object.keys(await stack.images())).toEqual(['db', 'migrate'])
+    await stack.deploy(app('1', '1', { image: 'store:broken' }))
+    await rebuild('lost')
+    expect(Object.keys(await stack.images())).toEqual(['db'])
   })
 })
 

@@ -1,4 +1,5 @@
 // A database, a migration and an app on a real swarm. See startOrder.integration.test.ts for the other cases.
+import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'
@@ -125,5 +126,39 @@ describe.skipIf(!hasLab)('the start order', { timeout: 240_000 }, () => {
     await expectSettled(lab, { timeoutMs: 90_000 })
     expect(await stack.changes(app('1.0', 'c'))).toEqual([])
     expect(readRuns()).toBe('a b b c d c')
+  })
+
+  it('runs no migration in a move, and afterward only in a deploy if it had failed', async () => {
+    const moveTo = (node: string) => runToSuccess(lab, { kind: 'service.move', service: `${name}_db`, node })
+    await deploy(app('1.0', 'f'))
+    const runs = readRuns()
+    await moveTo('node3')
+    await expectSettled(lab)
+    await moveTo('node2')
+    expect([await stack.changes(app('1.0', 'f')), readRuns()]).toEqual([[], runs])
+    await deploy(app('1.0', 'g', 3), 'failed')
+    await moveTo('node3')
+    await moveTo('node2')
+    expect([await stack.changes(app('1.0', 'g', 3)), readRuns()]).toEqual([
+      [`update ${name}_migrate`],
+      `${runs} g`,
+    ])
+  })
+
+  it('runs no migration after its node was removed', async () => {
+    const job = (constraints: string[]) => {
+      const { deploy, ...service } = asMigration('', { ...base, command: ['true'] })
+      return { migrate: { ...service, deploy: { ...deploy, placement: { constraints } } } }
+    }
+    const other = orderedStack(lab, 'gone', 'always')
+    dockerOn(1, 'node', 'update', '--label-add', 'jobs=true', 'node3')
+    await other.deploy(job(['node.labels.jobs==true']))
+    dockerOn(1, 'node', 'update', '--label-add', 'jobs=true', 'node2')
+    await runToSuccess(lab, { kind: 'node.remove', node: 'node3' })
+    // A new leader fills every slot that has no task.
+    for (const command of ['kill', 'start']) labScript(command, 'node1')
+    await eventually(() => expect(dockerOn(1, 'node', 'ls')).toContain('Leader'), 120_000)
+    await setTimeout(10_000)
+    expect(dockerOn(1, 'service', 'ps', '-q', 'gone_migrate')).toBe('')
   })
 })

@@ -25,7 +25,7 @@ import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { isScratch } from '../../../core/containers/scratchContainers.ts'
 import { nodeNames, readServices, toSpecChange } from '../../services/index.ts'
-import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
+import { isIdleRunOnce, localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { canUnpin } from '../../../../shared/state/unpin.ts'
 import { checkOverlap } from './checkOverlap.ts'
 
@@ -160,11 +160,13 @@ export async function planMigration(
   const existing =
     isShare || gainsLocalData ? null : await readVolumeUsage(engine, state, name, tools, signal)
   const returnsTo = existing?.instances.map(({ node }) => node.id) ?? []
-  const running = currentServices.flatMap(({ id, name, mode, data }) =>
-    mode.kind === 'replicated' && mode.replicas > 0
-      ? [{ id, name, replicas: mode.replicas, gainsLocalData, returnsTo, data }]
-      : [],
-  )
+  const running = currentServices
+    .filter((each) => !isIdleRunOnce(each))
+    .flatMap(({ id, name, mode, data }) =>
+      mode.kind === 'replicated' && mode.replicas > 0
+        ? [{ id, name, replicas: mode.replicas, gainsLocalData, returnsTo, data }]
+        : [],
+    )
   if (running.some(({ data }) => localData(data).length === 0))
     assertCanReturn(name, existing?.instances ?? [])
   const isStopping = copySources.length > 0 && action.stopFirst

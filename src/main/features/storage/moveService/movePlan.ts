@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { localData } from '../../../../shared/model/swarm/service.ts'
+import { isIdleRunOnce, localData } from '../../../../shared/model/swarm/service.ts'
 import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
@@ -240,9 +240,14 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
       `${name} is a global service or a job, so it cannot be stopped for the move.${reason}`,
       'Remove that service, or unmount the data from it.',
     )
-  if (UpdateStatus?.State === 'updating' || UpdateStatus?.State === 'rollback_started')
+  const service = state.services.get(ID)
+  // Docker keeps monitoring the update of a migration that has finished.
+  if (
+    ['updating', 'rollback_started'].includes(UpdateStatus?.State ?? '') &&
+    !(service && isIdleRunOnce(service))
+  )
     throw conflictError(`${name} is being updated.`, 'Wait until the update has finished.')
-  const dataNodes = state.services.get(ID)?.withoutData.map(({ node }) => node) ?? []
+  const dataNodes = service?.withoutData.map(({ node }) => node) ?? []
   if (dataNodes.length > 0)
     throw conflictError(
       `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
@@ -304,7 +309,7 @@ function getOnlyNode(name: string, ids: readonly string[], { nodes }: ClusterSta
 function describeService(
   { ID: id, Spec: spec }: RawService,
   { source, target }: MovePlan['nodes'],
-  { nodes }: ClusterState,
+  { nodes, services }: ClusterState,
   tools: MoveTools,
 ): MovedService {
   const { Name: name } = spec
@@ -327,7 +332,10 @@ function describeService(
     source: originalConstraints,
     target: [...new Set([...retainedConstraints, constraintFor(target, nodes)])],
   }
-  return { id, name, replicas: replicasOf(spec) ?? 0, constraints }
+  const current = services.get(id)
+  // A start would run a migration again.
+  const replicas = current && isIdleRunOnce(current) ? 0 : (replicasOf(spec) ?? 0)
+  return { id, name, replicas, constraints }
 }
 
 function describeNode(node: SwarmNode, { nodes }: ClusterState): MoveRecord['nodes'][Side] {

@@ -10,11 +10,13 @@ import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { replicasOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { updateServiceSpec, readMountedTasks, summarizeSpec } from '../../services/index.ts'
 import { addPin } from '../temporaryConstraints.ts'
-import { requestStop } from '../stopServices.ts'
+import { scaledTo, requestStop } from '../stopServices.ts'
 import { listVolumeContainers } from '../volumes/volumeApi.ts'
 import { specForSide, type Move, type MovedService, type Side } from './moveJournalEntry.ts'
 import { SERVICE_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
+import { isRunOnce } from '../../../../shared/model/swarm/service.ts'
+import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
 
 /** The services are down while Swarmdeck polls, so a short interval keeps the downtime low. */
 const POLL_INTERVAL_MS = 20
@@ -128,9 +130,9 @@ export async function* switchService(
   const { id, name } = service
   const nodes = [record.nodes[side].id]
   const apply = (raw: RawService): RawSpec => {
-    if (replicasOf(raw.Spec) !== 0)
+    if (replicasOf(raw.Spec) !== 0 && !(service.replicas === 0 && isRunOnce(normalizeService(raw))))
       throw new AppError('engine.conflict', `Someone else started ${name} during the move.`)
-    const Spec = specForSide(raw.Spec, service, record, side)
+    const Spec = specForSide(scaledTo(raw.Spec, 0), service, record, side)
     return pins && side === 'source'
       ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins, { isMarked: false })
       : Spec
