@@ -13,6 +13,8 @@ import type { Host } from '../hosts/host.ts'
 import { removeContainer } from './createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../store/processInstance.ts'
 
+/** On every helper. The value is its purpose. */
+export const HELPER_LABEL = 'swarmdeck.helper'
 export const scratchLabel = 'swarmdeck.backup-scratch'
 /** On a backup's helper. Its value lists the containers that the backup paused, by ID. */
 export const pausedLabel = 'swarmdeck.backup-paused'
@@ -33,6 +35,7 @@ export type HelperPurpose =
   | 'copy'
   | 'script'
   | 'check'
+  | 'probe'
   | 'files'
   | 'debug'
 
@@ -81,11 +84,15 @@ export async function removeScratch(
  * Cleans up after Swarmdeck processes that have exited. Removes their temporary containers, and unpauses any
  * containers that they left paused.
  */
-export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
+export async function cleanUpScratch(
+  engine: Engine,
+  signal: AbortSignal,
+  only?: HelperPurpose,
+): Promise<void> {
   const subject = 'leftover helper containers'
   const containers = await listContainers(engine, signal, {
     all: true,
-    filters: { label: [scratchLabel] },
+    filters: { label: [scratchLabel, ...(only ? [`${HELPER_LABEL}=${only}`] : [])] },
     about: subject,
   })
   for (const { Id, Names, Created, State, Labels } of containers.map((each) =>

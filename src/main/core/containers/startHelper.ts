@@ -11,6 +11,7 @@ import { createContainer } from './createContainer.ts'
 import {
   cleanUpScratch,
   createScratchName,
+  HELPER_LABEL,
   removeScratch,
   scratchLabels,
   uninterruptibleLabel,
@@ -52,7 +53,6 @@ export interface Helper extends AsyncDisposable {
 
 type HelperHost = Pick<Host, 'engine'> | Engine
 
-export const HELPER_LABEL = 'swarmdeck.helper'
 const LIFETIME_SECONDS = 7 * 24 * 3600
 const ENTRYPOINTS = { files: ['none'], shell: ['sleep', String(LIFETIME_SECONDS)], command: undefined }
 

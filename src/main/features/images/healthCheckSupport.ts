@@ -6,6 +6,7 @@ import { list, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { statPath } from '../../core/containers/statPath.ts'
 import { startHelper } from '../../core/containers/startHelper.ts'
+import { cleanUpScratch } from '../../core/containers/scratchContainers.ts'
 
 export interface ImageCapabilities {
   readonly hasShell: boolean
@@ -35,9 +36,14 @@ export async function readImageConfig(engine: Engine, image: string, signal: Abo
 /** Creates a temporary container from the image, which is never started. */
 export async function detectShell(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
   const options = { image, about: `image ${image}`, logins: null }
-  await using helper = await startHelper(engine, { ...options, purpose: 'check', needs: 'files' }, signal)
+  await using helper = await startHelper(engine, { ...options, purpose: 'probe', needs: 'files' }, signal)
   const container = { name: image, node: '', id: helper.id, isRunning: false, engine }
-  return (await orNull(statPath(container, '/bin/sh', signal))) !== null
+  const [shell] = await Promise.all([
+    orNull(statPath(container, '/bin/sh', signal)),
+    // A node that only gets deploys has no other cleanup.
+    cleanUpScratch(engine, signal, 'probe').catch(() => {}),
+  ])
+  return shell !== null
 }
 
 export async function detectImageCapabilities(
