@@ -22,6 +22,8 @@ export interface ImageUsageContext {
   readonly kept?: readonly KeptImage[]
   /** Names of the volumes that services mount. */
   readonly mounted: ReadonlySet<string>
+  /** The stacks that have services. Their deploys remove the folder copies that no kept revision needs. */
+  readonly liveStacks?: ReadonlySet<string | null>
   /** The recorded history of when each service last used each image. */
   readonly uses: readonly ImageUse[]
 }
@@ -203,7 +205,10 @@ function rowOf(group: readonly ImageOnNode[], tagOf: ReadonlyMap<string, string>
   }
 }
 
-const spaceOf = ({ node, answer: contents }: NodeResult, { mounted }: ImageUsageContext): NodeSpace => ({
+const spaceOf = (
+  { node, answer: contents }: NodeResult,
+  { mounted, liveStacks }: ImageUsageContext,
+): NodeSpace => ({
   nodeId: node.id,
   hostname: node.hostname,
   imageBytes: contents.imageBytes,
@@ -218,5 +223,7 @@ const spaceOf = ({ node, answer: contents }: NodeResult, { mounted }: ImageUsage
     })),
   buildCache: contents.buildCache,
   networks: [...contents.networks],
-  volumes: contents.volumes.filter(({ name }) => !mounted.has(name)),
+  volumes: contents.volumes.flatMap(({ copyOf, ...volume }) =>
+    mounted.has(volume.name) || (copyOf && liveStacks?.has(copyOf)) ? [] : volume,
+  ),
 })

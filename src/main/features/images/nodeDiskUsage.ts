@@ -1,5 +1,7 @@
 // Reads a node's disk usage: images, stopped containers, build cache, local networks and volumes.
 import { z } from 'zod'
+import { folderCopyLabel } from '../../../shared/compose/folderVolumes.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { NodeSpace } from '../../../shared/model/containers/image.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
@@ -7,7 +9,15 @@ import { separateBuildCache } from '../../core/docker/buildCache.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { flag, list, parseRecord, text, time, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import {
+  labelMap,
+  flag,
+  list,
+  parseRecord,
+  text,
+  time,
+  numberOrZero,
+} from '../../core/docker/fieldSchemas.ts'
 import { listRawNetworks } from '../../core/docker/api/networks.ts'
 import { listTasks } from '../../core/docker/api/services.ts'
 import { listVolumes } from '../../core/docker/api/volumes.ts'
@@ -34,7 +44,8 @@ export interface NodeContents {
   readonly buildCache: NodeSpace['buildCache']
   /** Local networks that no container uses. */
   readonly networks: NodeSpace['networks']
-  readonly volumes: NodeSpace['volumes']
+  /** `copyOf` is the stack of a volume that has one version of a mounted folder. */
+  readonly volumes: ReadonlyArray<NodeSpace['volumes'][number] & { readonly copyOf?: string | undefined }>
   /** Includes finished tasks that are still in the swarm's history. */
   readonly tasks: readonly Task[]
   /** Exit times by container ID, if known. */
@@ -59,6 +70,7 @@ const networkRecord = z.object({
 const volumeRecord = z.object({
   Name: z.string(),
   UsageData: z.object({ Size: z.number().nullish() }).nullish(),
+  Labels: labelMap,
   ClusterVolume: z.unknown().optional(),
 })
 
@@ -113,9 +125,10 @@ export async function readNodeContents(
     volumes: parseRecord(list(volumeRecord), volumes, 'the volumes')
       // Skip cluster (CSI) volumes, because they do not belong to any one node.
       .filter(({ Name, ClusterVolume }) => !mounted.has(Name) && !ClusterVolume)
-      .map(({ Name }) => {
+      .map(({ Name, Labels }) => {
         const size = sizes.get(Name) ?? -1
-        return { name: Name, sizeBytes: size < 0 ? null : size }
+        const copyOf = folderCopyLabel in Labels ? Labels[STACK_LABEL] : undefined
+        return { name: Name, sizeBytes: size < 0 ? null : size, copyOf }
       }),
     tasks,
   }

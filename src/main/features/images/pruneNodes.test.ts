@@ -28,13 +28,10 @@ const mounting = (Name: string) => ({ Mounts: [{ Type: 'volume', Name }] })
 
 type Objects = Partial<Record<'services' | 'images' | 'containers' | 'volumes' | 'networks', unknown[]>>
 
-async function startNode({
-  services = [],
-  images = [],
-  containers = [],
-  volumes = [],
-  networks = [],
-}: Objects) {
+async function startNode(
+  { services = [], images = [], containers = [], volumes = [], networks = [] }: Objects,
+  liveStack = '',
+) {
   const lists = bodiesByPath({
     '/services': services,
     '/tasks': [],
@@ -52,7 +49,10 @@ async function startNode({
   const { engine } = fake
   const deps = stub<CleanupDeps>({
     engine,
-    state: { services: new Map(), nodes: new Map([['n1', { id: 'n1', hostname: 'node1', state: 'ready' }]]) },
+    state: {
+      services: new Map([['s1', { stack: liveStack }]]),
+      nodes: new Map([['n1', { id: 'n1', hostname: 'node1', state: 'ready' }]]),
+    },
     tools: {
       nodeHost: async () => fakeHost({ engine }),
       keptImages: async () => [],
@@ -122,6 +122,23 @@ it('keeps cluster volumes, and volumes that a service or a container mounts', as
   })
   await node.pruneEverything()
   expect(node.removed()).toEqual(['/volumes/unused'])
+})
+
+it('keeps the stored versions of a mounted folder as long as their stack has services', async () => {
+  const volume = (Name: string, stack: string, labels: object) => ({
+    Name,
+    Labels: { 'com.docker.stack.namespace': stack, ...labels },
+  })
+  const copy = { 'swarmdeck.folder-copy': 'true' }
+  const volumes = [
+    volume('blog_www_files_1a2b3c4d', 'blog', { ...copy, 'swarmdeck.folder-snapshot': 'true' }),
+    volume('blog_site_1a2b3c4d', 'blog', copy),
+    volume('blog_old', 'blog', {}),
+    volume('gone_www_files_1a2b3c4d', 'gone', copy),
+  ]
+  const node = await startNode({ volumes }, 'blog')
+  await node.pruneEverything()
+  expect(node.removed()).toEqual(['/volumes/blog_old', '/volumes/gone_www_files_1a2b3c4d'])
 })
 
 it('keeps a volume that a task started to use after the node was read', async () => {

@@ -69,7 +69,8 @@ export async function* readImages(
   }
   for await (const results of queryNodes(query, signal)) {
     recordUses(results)
-    const context: ImageUsageContext = { services, kept, mounted, uses: tools.imageUses.list(swarmId) }
+    const uses = tools.imageUses.list(swarmId)
+    const context: ImageUsageContext = { services, kept, mounted, liveStacks, uses }
     yield {
       ...groupImages(results.found, context),
       nodes: [...results.readings],
