@@ -234,6 +234,7 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
     paths = [],
     boundVolumes = [],
     staged = [],
+    snapshots = [],
     nodes,
     keepsCopies,
     hasAbandonedCopy,
@@ -244,10 +245,11 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
   if (side === 'target' && hasAbandonedCopy === true && !keepsCopies)
     await waitForTaskDeletion(move, engine, signal)
   const names = volumes.map((each) => each[side])
-  for (const data of [...names, ...paths.map(({ path }) => path), ''])
+  for (const data of [...names, ...snapshots, ...paths.map(({ path }) => path), ''])
     await removeContainer(engine, helperName(id, data), signal)
   if (side === 'source') return
-  for (const volume of hasAbandonedCopy === true ? [...names, ...boundVolumes.map(({ name }) => name)] : []) {
+  const created = [...names, ...boundVolumes.map(({ name }) => name), ...(keepsCopies ? [] : snapshots)]
+  for (const volume of hasAbandonedCopy === true ? created : []) {
     const reason = `The copied volume ${volume} was not removed from ${nodes.target.hostname}, because a container may have used it`
     if ((await inspectVolume(engine, volume, signal))?.Labels?.[MOVE_LABEL] !== id) continue
     try {

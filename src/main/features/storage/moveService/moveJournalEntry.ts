@@ -69,6 +69,8 @@ export const moveRecord = z.object({
   paths: z.array(z.object({ path: z.string(), use: pathUse, isLeft: z.boolean() })).optional(),
   /** The volumes that bind one of `paths`. */
   boundVolumes: z.array(z.object({ name: z.string(), path: z.string() })).optional(),
+  /** The volumes with earlier versions of the services' mounted folders, if the target node lacked them. */
+  snapshots: z.array(z.string()).optional(),
   /** The paths that turned out to be the same storage on both nodes. */
   sameStorage: z.array(z.string()).optional(),
   staged: z.array(stagedCopy).optional(),
@@ -155,7 +157,7 @@ export class Move {
 
   save(
     change: Partial<
-      Pick<MoveRecord, 'phase' | 'keepsCopies' | 'hasAbandonedCopy' | 'sameStorage' | 'staged'>
+      Pick<MoveRecord, 'phase' | 'keepsCopies' | 'hasAbandonedCopy' | 'sameStorage' | 'staged' | 'snapshots'>
     >,
   ): void {
     const record = { ...this.record, ...change }

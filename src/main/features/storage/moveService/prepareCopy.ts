@@ -2,15 +2,23 @@
 // still running.
 import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
+import {
+  folderLabel,
+  folderSnapshotLabel,
+  listFolderVersions,
+} from '../../../../shared/compose/folderVolumes.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { getPath } from '../../../../shared/util/json.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
+import { listVolumes } from '../../../core/docker/api/volumes.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
 import { openTransfer } from '../../../core/transfer/transfer.ts'
 import { volumeExistsError } from '../volumes/checkVolumeName.ts'
@@ -27,7 +35,7 @@ import {
   runVolumeScript,
   createStamp,
 } from '../replaceData/replaceVolumeContents.ts'
-import { createVolume, inspectVolume } from '../volumes/volumeApi.ts'
+import { createVolume, inspectVolume, volumeRecord } from '../volumes/volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
 import { helperName, MOVE_LABEL, type Move, type Side, type StagedCopy } from './moveJournalEntry.ts'
 import type { MovePlan } from './movePlan.ts'
@@ -58,6 +66,8 @@ export interface DataCopy {
 
 export interface PreparedCopy {
   readonly copies: readonly DataCopy[]
+  /** These never change, so one pass before the stop is enough. */
+  readonly snapshots: readonly DataCopy[]
   readonly bytes: number
 }
 
@@ -74,7 +84,28 @@ export async function prepareCopy(
   for (const { source } of move.record.volumes) await preparation.addVolume(source)
   for (const path of plan.paths) await preparation.addPath(path)
   for (const { name } of move.record.boundVolumes ?? []) await preparation.addBoundVolume(name)
-  return { copies: preparation.copies, bytes: preparation.bytes }
+  const copies = preparation.copies.splice(0)
+  const snapshots = await listMissingSnapshots(move, plan, signal)
+  move.save({ snapshots })
+  for (const name of snapshots) await preparation.addVolume(name)
+  return { copies, snapshots: preparation.copies, bytes: preparation.bytes }
+}
+
+/** A deploy compares a folder's volume with its snapshots, and a rollback takes its files from them. */
+async function listMissingSnapshots(move: Move, { services }: MovePlan, signal: AbortSignal) {
+  const folders = services.flatMap(({ raw: { Spec } }) =>
+    listFolderVersions(Spec).map(({ folder }) => ({ folder, stack: getPath(Spec, 'Labels', STACK_LABEL) })),
+  )
+  if (folders.length === 0) return []
+  const list = async (side: Side) =>
+    (await listVolumes(await move.connect(side, signal), signal)).map((raw) => volumeRecord.parse(raw))
+  const [source, target] = await Promise.all([list('source'), list('target')])
+  const isWanted = (labels: Readonly<Record<string, string>>): boolean =>
+    folderSnapshotLabel in labels &&
+    folders.some(({ folder, stack }) => labels[folderLabel] === folder && labels[STACK_LABEL] === stack)
+  return source.flatMap(({ Name, Labels }) =>
+    isWanted(Labels ?? {}) && !target.some((each) => each.Name === Name) ? Name : [],
+  )
 }
 
 const createId = (): string => randomBytes(4).toString('hex')

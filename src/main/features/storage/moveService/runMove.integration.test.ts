@@ -31,6 +31,40 @@ function expectReverted(result: string, message: RegExp): void {
   expect(swarm.events.filter((each) => /^remove.*node1|^start db on node[23]/.test(each))).toEqual([])
 }
 
+describe('the snapshots of a mounted folder', () => {
+  beforeEach(() => {
+    swarm.outputs['used'] = '1\t.'
+    const inStack = (stack: string) => ({ 'com.docker.stack.namespace': stack })
+    const snapshot = (stack: string, name: string) => ({
+      ...inStack(stack),
+      'swarmdeck.folder': name,
+      'swarmdeck.folder-snapshot': 'true',
+    })
+    const container = { Labels: { 'swarmdeck.files.www': '00000002 /data' } }
+    swarm.add('db', { mounts: data, container, spec: { Labels: inStack('shop') } })
+    for (const name of ['first', 'second']) swarm.node1.addVolume(name, {}, snapshot('shop', 'www'))
+    swarm.node2.addVolume('first', {}, snapshot('shop', 'www'))
+    swarm.node1.addVolume('otherFolder', {}, snapshot('shop', 'docs'))
+    swarm.node1.addVolume('otherStack', {}, snapshot('blog', 'www'))
+  })
+
+  it('move with their volume, before the service stops', async () => {
+    expect(await swarm.move()).toMatch(/^converged/)
+    expect(targetVolumes()).toEqual(['first', 'data', 'second'])
+    expect(swarm.node2.volumes.get('second')?.Labels).toMatchObject(
+      swarm.node1.volumes.get('second')?.Labels ?? {},
+    )
+    expect(swarm.events.slice(2, 5)).toEqual(['last pass', 'live pass', 'stop db'])
+    expect([swarm.node1.containers.size, swarm.node2.containers.size]).toEqual([0, 1])
+  })
+
+  it('leave no partial copy if the move fails', async () => {
+    swarm.on('last pass', fail)
+    expectReverted(await swarm.move(), /The script failed/)
+    expect(targetVolumes()).toEqual(['first'])
+  })
+})
+
 describe('a move', () => {
   it('copies the last changes after the service has exited, and keeps the old volume', async () => {
     addDb()

@@ -47,13 +47,15 @@ export async function runMove(
   const { ID: id, Spec } = plan.requested
   const { source, target } = plan.record.nodes
   const names = formatList(plan.record.services.map(({ name }) => name))
-  let copy: PreparedCopy = { copies: [], bytes: 0 }
+  let copy: PreparedCopy = { copies: [], snapshots: [], bytes: 0 }
   const steps: Step[] = [
     step(`Prepare ${target.hostname}`, async function* (tools, signal) {
       copy = yield* prepare(move, plan, action, tools, signal)
       return `There is enough space for ${formatPreciseBytes(copy.bytes)}`
     }),
     step('Copy the data', async function* (_, signal) {
+      if (copy.snapshots.length > 0)
+        yield* copyPass({ copies: copy.snapshots }, 'Copying the earlier versions of folders', false, signal)
       yield* copyWhileRunning(copy, signal)
       const route = (await move.transfer)?.route
       if (route === undefined) return 'Nothing to copy'
@@ -200,7 +202,7 @@ async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progr
 
 /** @returns the number of bytes sent */
 const copyPass = (
-  { copies }: PreparedCopy,
+  { copies }: Pick<PreparedCopy, 'copies'>,
   label: string,
   isLive: boolean,
   signal: AbortSignal,

@@ -31,7 +31,7 @@ export interface VolumeSpec {
   readonly labels: Readonly<Record<string, string>>
 }
 
-const volumeRecord = z.object({
+export const volumeRecord = z.object({
   Name: z.string(),
   Driver: text,
   Mountpoint: z.string().optional(),
