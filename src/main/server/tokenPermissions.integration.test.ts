@@ -525,6 +525,19 @@ describe('a token for one stack', () => {
   })
 })
 
+test('a script can poll an operation, unless its token is for another cluster or stack', async () => {
+  const { id } = await admin.actions.run({
+    connectionId: demo,
+    action: action.parse({ kind: 'network.create', name: 'polled' }),
+  })
+  const read = async (draft: Partial<PersonDraft>, operation = id) =>
+    (await person('viewer', draft)).ask('GET', `/api/operations/${operation}`)
+  expect(await read({})).toMatchObject({ status: 200, json: { data: { id, state: expect.any(String) } } })
+  expect(await read({}, 'unknown')).toMatchObject({ status: 404 })
+  expect(await read({ clusters: [other] })).toMatchObject({ status: 404 })
+  expect(await read({ clusters: [demo], stacks: ['blog'] })).toMatchObject({ status: 404 })
+})
+
 describe('a token', () => {
   const connectWebSocket = async (token: string) => {
     const socket = new WebSocket(`${host.address.replace('http', 'ws')}wire`, [

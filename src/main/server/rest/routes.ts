@@ -34,6 +34,7 @@ const appActionOptions = { ...longWaitOptions, precondition: apps.findApp }
 export const routes: readonly Route[] = [
   route('GET', '/api/openapi.json', 'Get the OpenAPI document', serveOpenApi(() => routes)),
   route('POST', '/api/actions', 'Run or preview any action', actions.run),
+  route('GET', '/api/operations/:operationId', 'Get an operation', call('actions', 'get')),
 
   route('GET', '/api/people', 'List people and their roles', call('people', 'list')),
   route('POST', '/api/people', 'Add a person and return their token', people.add),

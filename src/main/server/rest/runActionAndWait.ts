@@ -120,7 +120,7 @@ const errorsByState: Readonly<
   running: {
     code: 'timeout',
     outcome: 'did not finish in time and is still running',
-    hint: 'Poll the operation in details.operation for the result, or use a longer wait.',
+    hint: 'Poll GET /api/operations/ID with the ID in details.operation, or use a longer wait.',
   },
   failed: { code: 'operation.failed', outcome: 'failed' },
   paused: { code: 'operation.failed', outcome: 'stopped partway' },
