@@ -197,13 +197,14 @@ function PreviewRow({ app, mark, state }: PreviewRowProps) {
   const act = useActionDialog()
   const isDeploying = useRunningOperation(app.name, 'app.deploy') !== undefined
   const version = currentVersion(app)
+  const build = useAppBuilds().find((each) => each.app === app.name)
+  const isBehind = state.status === 'ok' && build?.state === 'failed' && build.commit !== version?.commit
+  const { status, word } = isBehind ? ({ status: 'warn', word: 'Deploy failed' } as const) : state
   const origin = originOf(mark)
   const title = mark.pullRequest?.title ?? ''
   return (
     <li className={shared.version}>
-      <StatusLabel status={isDeploying ? 'busy' : state.status}>
-        {isDeploying ? 'Deploying' : state.word}
-      </StatusLabel>
+      <StatusLabel status={isDeploying ? 'busy' : status}>{isDeploying ? 'Deploying' : word}</StatusLabel>
       <span title={`${origin} ${title}`}>
         <Link to={address.app(connectionId, app.name)}>{origin}</Link> {title}
         {mark.isFork && <span className={shared.faint}> fork</span>}
