@@ -20,6 +20,8 @@ export interface ProposedService {
   readonly isRollback?: boolean
   /** True if a temporary placement constraint cannot keep the new tasks on their nodes, or must not. */
   readonly mayMove?: boolean
+  /** True if an app's canary gets `after`, and the service itself stays as it is. */
+  readonly isCanary?: boolean
   /** True if the action builds the image on a node, so `after` has only a placeholder. */
   readonly buildsImage?: boolean
   /**

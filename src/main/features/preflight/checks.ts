@@ -24,6 +24,7 @@ import {
 import { checkRemovedStack } from './checkRemovedStack.ts'
 import { checkRoutes, checkTraefikVersion } from './checkRoutes.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
+import { checkCanary } from './checkCanary.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
 import {
   checkNewShares,
@@ -45,6 +46,7 @@ import { checkMigrations } from './checkMigrations.ts'
 
 export const CHECKS: readonly Check[] = [
   checkStoppedStack,
+  checkCanary,
   checkDatabaseVersion,
   checkDatabaseFolder,
   checkOtherServers,

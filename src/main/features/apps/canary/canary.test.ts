@@ -194,6 +194,16 @@ it('promotes the canary 30 minutes after it starts receiving all requests', () =
   expect(getDueAction(canaryState({ present: 1, next: 1 }), later(300), 0)).toBeNull()
 })
 
+it('does not advance a canary while a deploy may replace its version', () => {
+  const deploying = (...args: Parameters<typeof canaryState>) => ({
+    ...canaryState(...args),
+    isChanging: true,
+  })
+  expect(getDueAction(deploying({ present: 0, next: 1 }), later(30), 0)).toBeNull()
+  expect(getDueAction(deploying({ present: 9, next: 1 }, { grows: true }), later(30), 0)).toBeNull()
+  expect(getDueAction(deploying({ present: 9, next: 1 }), later(30), 99)).toMatchObject({ percent: 0 })
+})
+
 it('returns the requests to the old version if the promotion could leave data behind', async () => {
   vi.useFakeTimers({ now: later(30) })
   onTestFinished(() => void vi.useRealTimers())

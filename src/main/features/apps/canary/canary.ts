@@ -118,8 +118,11 @@ export async function* runCanary(
     const options = { registryAuth, about: `service ${canaryName(app)}` }
     id = (await createService(engine, body, stopSignal, options)).id
   } else {
-    const apply = ({ Spec: spec }: RawService): RawSpec =>
-      withWeight({ ...spec, ...body }, app, Number(labelsOf(spec)[weightKey(app)] ?? 0))
+    // The requests were approved for the canary's earlier version.
+    if (!(yield* moveTraffic(engine, app, 0, stopSignal))) return { state: 'stopped' }
+    // Someone may have changed the split during the wait, and the weights must not both become zero.
+    await applySplit(engine, app, fixedSplit(0), stopSignal)
+    const apply = ({ Spec: spec }: RawService): RawSpec => ({ ...spec, ...body })
     await updateServiceSpec(engine, id, { apply, registryAuth }, stopSignal)
   }
   const service = { id, name: canaryName(app) }
@@ -211,7 +214,7 @@ async function applySplit(
   signal: AbortSignal,
 ): Promise<CanaryRecord> {
   const { present: live, next, record } = await readLiveAndCanary(engine, app, signal)
-  assertSameRoute(app, live.Spec, next.Spec)
+  if (percent > 0) assertSameRoute(app, live.Spec, next.Spec)
   const tasks = { present: replicasOf(live.Spec) ?? 1, next: replicasOf(next.Spec) ?? 1 }
   const weights = weightsFor(percent, tasks)
   const weightOf = ({ Spec: spec }: RawService): number => Number(labelsOf(spec)[weightKey(app)] ?? 1)
@@ -252,6 +255,14 @@ async function applySplit(
       : [updateCanary, updateLive]
   for (const step of steps) await step()
   return updatedRecord
+}
+
+/** Sends all requests to one version, and waits for Traefik. Returns false if the signal aborts first. */
+async function* moveTraffic(engine: Engine, app: string, percent: 0 | 100, signal: AbortSignal) {
+  const { since } = await applySplit(engine, app, fixedSplit(percent), signal)
+  yield { detail: 'Waiting for Traefik to apply the change' }
+  await pause(Math.max(0, Date.parse(since) + TRAEFIK_REFRESH_MS - Date.now()), signal)
+  return !signal.aborted
 }
 
 /**
@@ -295,15 +306,8 @@ export async function finishCanary(
   const createTrafficStep = (title: string, percent: 0 | 100): Step => ({
     title,
     async *run(stepTools, stopSignal) {
-      const { since } = await applySplit(
-        await stepTools.engine(stopSignal),
-        app,
-        fixedSplit(percent),
-        stopSignal,
-      )
-      yield { detail: 'Waiting for Traefik to apply the change' }
-      await pause(Math.max(0, Date.parse(since) + TRAEFIK_REFRESH_MS - Date.now()), stopSignal)
-      return stopSignal.aborted ? { state: 'stopped' } : { state: 'done', detail: 'Applied by Traefik' }
+      const isApplied = yield* moveTraffic(await stepTools.engine(stopSignal), app, percent, stopSignal)
+      return isApplied ? { state: 'done', detail: 'Applied by Traefik' } : { state: 'stopped' }
     },
   })
   const replace: Step = {

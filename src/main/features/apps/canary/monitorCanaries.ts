@@ -96,7 +96,7 @@ export function monitorCanaries(
  * @param errors the number of error lines that the canary logged in the last minute, or null if unknown
  */
 export function getDueAction(
-  { app, service, next: canary, readOnly }: Omit<WatchedApp, 'connectionId'>,
+  { app, service, next: canary, readOnly, isChanging }: Omit<WatchedApp, 'connectionId'>,
   now: number,
   errors: number | null,
 ): Action | null {
@@ -108,7 +108,8 @@ export function getDueAction(
     return service.labels[weightKey(name)] === '0' ? { kind: 'app.settings', app: name } : null
   const why = next.percent === 0 ? null : getRollbackReason(next, canary, errors)
   if (why !== null) return { kind: 'app.share', app: name, percent: 0, grows: false, why }
-  if (next.running === 0 || next.running < next.desired) return null
+  // A running deploy is about to give the canary another version.
+  if (isChanging === true || next.running === 0 || next.running < next.desired) return null
   const sinceMs = now - Date.parse(next.since)
   if (next.percent === 100)
     return sinceMs < PROMOTE_AFTER_MS ? null : { kind: 'app.settle', app: name, keep: 'next' }

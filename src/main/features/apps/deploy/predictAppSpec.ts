@@ -45,7 +45,14 @@ export async function proposeAppChange(
   // Swarmdeck copies an app's image to the nodes itself, so the registry matters only for an earlier version.
   const reusesImage = action.kind === 'app.switch' && !isLocalImage(action.image, action.app)
   const services = [
-    { ...change, lookup: null, reusesImage, mayMove: isCanary, buildsImage: action.kind === 'app.deploy' },
+    {
+      ...change,
+      lookup: null,
+      reusesImage,
+      isCanary,
+      mayMove: isCanary,
+      buildsImage: action.kind === 'app.deploy',
+    },
   ]
   // The data of a preview deployment is disposable.
   return { services, managesData: readPreviewMark(labels) !== null }
