@@ -248,17 +248,27 @@ export class Operations {
     return this.#list.get(id)
   }
 
-  /** Whether an operation is running on the service with this name. */
+  /** Whether an operation is running on the service with this name, or has stopped it for a while. */
   isChanging(connectionId: string, service: string): boolean {
-    return this.#list
-      .all()
+    const isStopped = this.#active
+      .values()
       .some(
-        ({ state, connectionId: operationConnectionId, target }) =>
-          state === 'running' &&
-          operationConnectionId === connectionId &&
-          target.kind === 'service' &&
-          target.name === service,
+        ({ connectionId: id, scaled: { pending, restarted } }) =>
+          id === connectionId &&
+          [...pending.values(), ...restarted.values()].some(({ name }) => name === service),
       )
+    return (
+      isStopped ||
+      this.#list
+        .all()
+        .some(
+          ({ state, connectionId: operationConnectionId, target }) =>
+            state === 'running' &&
+            operationConnectionId === connectionId &&
+            target.kind === 'service' &&
+            target.name === service,
+        )
+    )
   }
 
   /** Whether a running operation has scaled the service temporarily, and has yet to scale it back. */

@@ -18,7 +18,12 @@ import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { createService } from '../../../core/docker/api/services.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
-import { readService, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import {
+  readService,
+  replicasOf,
+  type RawService,
+  type RawSpec,
+} from '../../../core/state/read/rawService.ts'
 import { isShutdown } from '../../../core/jobs/runningWork.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { labelsOf, withAssignedPorts, withRecord, type DeployApp } from '../appSpec.ts'
@@ -36,6 +41,9 @@ import { findCommitToSkip, withSkipped } from '../autoDeploy/skippedCommit.ts'
 import { buildAppRecord, buildVersionSpec } from './serviceSpecForVersion.ts'
 import type { PortProblem } from './watchPort.ts'
 import type { AppTools } from '../appTools.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+
+const RESTART_TIMEOUT_MS = 12 * 60 * 60_000
 
 /**
  * @throws AppError `input.invalid` if the cached build context has expired, `git.*` if the Dockerfile cannot
@@ -65,6 +73,12 @@ export async function deployApp(
   const by = tools.caller.user
   const isResuming = shouldResumeDeploy(tools.appStore.builds(tools.connection.id, app), commit)
   const manual = action.automatic && !isResuming ? null : { skipped: findCommitToSkip(tools, app, commit) }
+  const isHeld = (): boolean => tools.replicaJournal.findOriginal?.(existing?.id ?? '') !== undefined
+  // The claim would interrupt that operation. Auto-deploy tries again at its next check.
+  if (action.automatic && isHeld())
+    throw new AppError('engine.conflict', `Another operation has stopped ${app}.`, {
+      details: { claimed: true },
+    })
   if (existing !== undefined)
     await claimCommit(engine, existing.id, { commit, by, at: new Date().toISOString() }, manual, signal)
   if (action.buildSecrets !== undefined) await tools.buildSecrets.save(app, action.buildSecrets)
@@ -117,6 +131,11 @@ export async function deployApp(
   }
   let wasSpecSubmitted = false
   let siteVerdict: SiteVerdict | null = null
+  let hasTasks = true
+  const describeResult = (): string =>
+    hasTasks
+      ? `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${portProblemSuffix(portProblem)}`
+      : `${app} has no replicas, so commit ${commit} was deployed but not started`
   const run: Step = {
     title: existing === undefined ? `Create ${app}` : `Update ${app}`,
     async *run(stepTools, stopSignal) {
@@ -137,7 +156,13 @@ export async function deployApp(
       } else {
         const apply = (service: RawService): RawSpec =>
           buildSpec(port === currentRecord?.port ? service.Spec : withAssignedPorts(service))
-        await updateServiceSpec(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
+        const { before } = await updateServiceSpec(
+          stepEngine,
+          existing.id,
+          { apply, registryAuth },
+          stopSignal,
+        )
+        hasTasks = replicasOf(before.Spec) !== 0
       }
       wasSpecSubmitted = true
       const startResult = yield* watchAppRollout(
@@ -160,10 +185,7 @@ export async function deployApp(
           })
         yield { detail, log: [detail] }
       }
-      return {
-        state: 'done',
-        detail: `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${portProblemSuffix(portProblem)}`,
-      }
+      return { state: 'done', detail: describeResult() }
     },
   }
   const pruneStep: Step = {
@@ -220,15 +242,16 @@ export async function deployApp(
             [
               ...(proxySetup === null ? [] : [proxySetup]),
               ...buildSteps.map((step) => ({ ...step, facts: { ...step.facts, isBuild: true } })),
-              ...(command === '' ? [] : [preDeployStep]),
-              isCanary ? canaryStep : run,
+              ...[...(command === '' ? [] : [preDeployStep]), isCanary ? canaryStep : run].map((step) =>
+                afterRestart(step, app, isHeld),
+              ),
               ...(existing === undefined ? [] : [pruneStep]),
             ].map(stoppable),
             {
               done: () =>
                 isCanary
                   ? `Commit ${commit} is running as a canary of ${app}${portProblemSuffix(portProblem)}`
-                  : `${app} is running commit ${commit}${unverifiedSuffix(siteVerdict)}${portProblemSuffix(portProblem)}`,
+                  : describeResult(),
               describeState: () => describeState(stopSignal.aborted),
             },
             stepTools,
@@ -247,6 +270,27 @@ export async function deployApp(
 
 const portProblemSuffix = (portProblem: PortProblem | null): string =>
   portProblem === null ? '' : `. ${portProblem.text}`
+
+/** Without tasks, any version would pass its rollout. The operation may also be copying the app's database. */
+const afterRestart = (step: Step, app: string, isHeld: () => boolean): Step => ({
+  ...step,
+  async *run(stepTools, signal) {
+    if (isHeld()) yield { detail: `Waiting for another operation to restart ${app}` }
+    const timeoutError = () =>
+      new AppError('timeout', `Another operation has not restarted ${app} yet.`, {
+        hint: 'Deploy again when it has finished.',
+      })
+    await waitUntil({
+      read: isHeld,
+      isDone: (held) => !held,
+      intervalMs: 1000,
+      timeoutMs: RESTART_TIMEOUT_MS,
+      timeoutError,
+      signal,
+    })
+    return yield* step.run(stepTools, signal)
+  },
+})
 
 /** Reports a canceled step as stopped instead of failed. */
 export const stoppable = (step: Step): Step => ({

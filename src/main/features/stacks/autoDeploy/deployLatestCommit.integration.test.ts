@@ -1,6 +1,7 @@
 // Tests an automation rule that deploys a real Git repository to the demo cluster. Most services have no
 // replicas, so that deploys finish immediately.
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../../../shared/actions/index.ts'
 import { toBeforeChoice } from '../../../../shared/compose/beforeCommands.ts'
 import type { AdaptChoices, StackSource } from '../../../../shared/model/swarm/stack.ts'
@@ -9,6 +10,8 @@ import { testStack } from '../../../../testing/stacks/testStack.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
 import { limitDemoPulls } from '../../../../testing/engine/limitDemoPulls.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
+import { openDatabase } from '../../../core/store/database.ts'
+import { createReplicaChangeStore } from '../../operations/replicaChangeStore.ts'
 
 beforeAll(startFastClock)
 
@@ -76,6 +79,26 @@ it.each([
   expect(await liveFile()).toBe(before)
   await run({ kind: 'stack.deployNewest', stack })
   expect(await liveFile()).not.toBe(before)
+})
+
+it('waits while another operation has stopped a service of the stack', async () => {
+  await deployFirst({ 'shop/compose.yml': compose('web:1') })
+  repository.commit('Update', { 'shop/compose.yml': compose('web:2') })
+  const { id, name } = await app.handlers.services.get(
+    { connectionId, service: `${stack}_main` },
+    app.context,
+  )
+  const database = openDatabase(join(app.home, 'data'))
+  onTestFinished(() => database.close())
+  const journal = createReplicaChangeStore(database)
+  // An entry with this PID and another instance ID would count as abandoned.
+  journal.save(connectionId, { id, name, from: 1, to: 0 })
+  database.prepare('UPDATE second_tasks SET program = ?').run(`${process.ppid} other`)
+  await expect(runRule()).rejects.toMatchObject({ code: 'engine.conflict' })
+  expect(await liveFile()).toContain('web:1')
+  journal.remove(connectionId, id)
+  await runRule()
+  expect(await liveFile()).toContain('web:2')
 })
 
 it('deploys images that exist only on the nodes, and explains how to deploy a new tag', async () => {

@@ -80,6 +80,15 @@ async function startNewest(
         },
       )
     assertNoRemovals(pendingPlan.plan)
+    // The deploy would start a service whose data is being copied or replaced. The rule tries again later.
+    const held = pendingPlan.services.find(
+      ({ live }) => live && tools.replicaJournal.findOriginal?.(live.id) !== undefined,
+    )
+    if (isUnattended && held)
+      throw new AppError(
+        'engine.conflict',
+        `The deploy waits until another operation has restarted ${held.name}.`,
+      )
     if (isUnattended) checkUnattendedPlan(pendingPlan, [lastRevision, ...history.slice(1)], state)
   } catch (error) {
     stacks.plans.drop(pendingPlan.plan.id)
