@@ -5,7 +5,7 @@ import type { Engine } from '../docker/engine.ts'
 import { labelMap, numberOrZero, text } from '../docker/fieldSchemas.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { removeContainer } from './createContainer.ts'
+import { removeContainer } from './scratchContainers.ts'
 
 /** On a container, the value is `read` or `write`. */
 export const FILE_HELPER_LABEL = 'swarmdeck.files'

@@ -7,10 +7,9 @@ import { AppError } from '../../../shared/errors.ts'
 import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { labelMap, list, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
-import { listContainers, controlContainer } from '../docker/api/containers.ts'
-import { isNotFound } from '../docker/notFound.ts'
+import { listContainers, controlContainer, deleteContainer } from '../docker/api/containers.ts'
+import { isNotFound, orNull } from '../docker/notFound.ts'
 import type { Host } from '../hosts/host.ts'
-import { removeContainer } from './createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../store/processInstance.ts'
 
 /** On every helper. The value is its purpose. */
@@ -26,18 +25,8 @@ export const scratchLabels = (): Record<string, string> => ({
   [scratchLabel]: `${hostname()} ${currentProcess}`,
 })
 
-export type HelperPurpose =
-  | 'backup'
-  | 'move'
-  | 'folder'
-  | 'fill'
-  | 'keep'
-  | 'copy'
-  | 'script'
-  | 'check'
-  | 'probe'
-  | 'files'
-  | 'debug'
+type DataPurpose = 'backup' | 'move' | 'folder' | 'fill' | 'keep' | 'copy' | 'script' | 'files'
+export type HelperPurpose = DataPurpose | 'check' | 'probe' | 'debug'
 
 export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
 export const createScratchName = (purpose: HelperPurpose = 'backup'): string =>
@@ -60,6 +49,11 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
   // The PID of a process on another machine cannot be checked, so rely on the age of the container or volume.
   const isAlive = host === hostname() ? undefined : () => true
   return hasInstanceExited({ program: instanceIdParts.join(' '), at: createdAt }, currentProcess, isAlive)
+}
+
+/** Force-removes a container and its anonymous volumes. Succeeds if the container no longer exists. */
+export async function removeContainer(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
+  await orNull(deleteContainer(engine, id, signal, { force: true, v: true, about: 'a helper container' }))
 }
 
 /** The names or IDs of this process's containers that could not be removed. */
@@ -90,14 +84,9 @@ export async function cleanUpScratch(
   only?: HelperPurpose,
 ): Promise<void> {
   const subject = 'leftover helper containers'
-  const containers = await listContainers(engine, signal, {
-    all: true,
-    filters: { label: [scratchLabel, ...(only ? [`${HELPER_LABEL}=${only}`] : [])] },
-    about: subject,
-  })
-  for (const { Id, Names, Created, State, Labels } of containers.map((each) =>
-    parseRecord(containerRecord, each, subject),
-  )) {
+  const label = [scratchLabel, ...(only ? [`${HELPER_LABEL}=${only}`] : [])]
+  for (const raw of await listContainers(engine, signal, { all: true, filters: { label }, about: subject })) {
+    const { Id, Names, Created, State, Labels } = parseRecord(containerRecord, raw, subject)
     if ([Id, ...Names.map((name) => name.slice(1))].some((each) => unremoved.delete(each))) {
       await removeScratch({ engine: async () => engine }, Id)
       continue

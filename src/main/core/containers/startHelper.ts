@@ -6,8 +6,8 @@ import { isNotFound } from '../docker/notFound.ts'
 import type { Host } from '../hosts/host.ts'
 import type { RegistryAuthProvider } from '../images/credentials.ts'
 import { findOfficialHelperImage, HELPER_IMAGE, listImagesBySize } from '../images/helperImage.ts'
+import { pullImage } from '../images/pullImage.ts'
 import { isNodeUnreachable } from '../jobs/retryPolicy.ts'
-import { createContainer } from './createContainer.ts'
 import {
   cleanUpScratch,
   createScratchName,
@@ -98,14 +98,14 @@ export async function createHelper(
       },
       HostConfig: { NetworkMode: 'none', Mounts: options.mounts, ...options.hostConfig },
     }
-    const creating =
-      logins === null
-        ? createContainerWithoutPull(engine, body, signal, { about, name })
-        : createContainer(engine, body, { about, logins, name }, signal)
-    const id = await creating.catch(async (error: unknown) => {
+    const request = () => createContainerWithoutPull(engine, body, signal, { about, name })
+    const id = await request().catch(async (error: unknown) => {
       // Docker may have created the container before the connection was lost.
       if (isNodeUnreachable(error) && afterCrash !== 'keep') await removeScratch(host, name)
-      throw error
+      // Docker would look for an image ID on Docker Hub, as a tag of the repository `sha256`.
+      if (!isNotFound(error) || logins === null || image.startsWith('sha256:')) throw error
+      await pullImage(engine, image, logins, signal)
+      return request()
     })
     return { id, image, [Symbol.asyncDispose]: () => removeScratch(host, id, options.removalTimeoutMs) }
   }

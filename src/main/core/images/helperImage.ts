@@ -3,11 +3,10 @@
 import { z } from 'zod'
 import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Engine } from '../docker/engine.ts'
-import { list, numberOrZero, parseRecord } from '../docker/fieldSchemas.ts'
+import { list, numberOrZero, parseRecord, text } from '../docker/fieldSchemas.ts'
 import { listImages } from '../docker/api/images.ts'
 
-const imageRecord = z.object({ RepoTags: list(z.string()) })
-const sizeRecord = z.object({ Id: z.string(), Size: numberOrZero })
+const imageRecord = z.object({ Id: text, Size: numberOrZero, RepoTags: list(z.string()) })
 const SMALL_IMAGE = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const OFFICIAL_SMALL_IMAGE = /^(?:busybox|alpine):/
 
@@ -42,7 +41,7 @@ export const findOfficialHelperImage = (engine: Engine, signal: AbortSignal): Pr
 /** Returns the IDs of the node's images, smallest first. */
 export async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
   return (await listImages(engine, signal))
-    .map((raw) => parseRecord(sizeRecord, raw, 'an image'))
+    .map((raw) => parseRecord(imageRecord, raw, 'an image'))
     .sort((a, b) => a.Size - b.Size)
     .map(({ Id }) => Id)
 }

@@ -11,7 +11,7 @@ import { MAX_PAUSE_MS } from '../sqlite/sqliteGuard.ts'
 import { holdScript, toWatchList } from './holdScript.ts'
 import { prepareRepository } from './prepareRepository.ts'
 import { contentPath, snapshotPath, type Repository, type Snapshot } from './repository.ts'
-import { withRestic, type ResticContainer, type ResticOptions } from './resticContainer.ts'
+import { ResticContainer, type ResticOptions } from './resticContainer.ts'
 
 export interface SnapshotWriter {
   readonly container: ResticContainer
@@ -39,18 +39,19 @@ export async function withSnapshotWriter<T>(
   work: (writer: SnapshotWriter) => Promise<T>,
 ): Promise<T> {
   const { tools, node } = options
-  if (checked !== undefined)
-    return withRestic(options, signal, (container) => work({ container, repository: checked }))
+  if (checked !== undefined) {
+    await using container = await ResticContainer.start(options, signal)
+    return await work({ container, repository: checked })
+  }
   const open = (path: string): Promise<Repository> => tools.copies.openRepository(destination, path, signal)
   const opening = tools.copies.chooseRepository(destination, backup, signal).then(open)
   opening.catch(() => {})
   setStatus(`Starting restic on ${node.hostname}`)
-  return withRestic(options, signal, async (container) => {
-    setStatus(`Checking the earlier backups of ${backup.name}`)
-    const repository = await prepareRepository(container, await opening, { ...tools, open }, signal)
-    setStatus(null)
-    return work({ container, repository })
-  })
+  await using container = await ResticContainer.start(options, signal)
+  setStatus(`Checking the earlier backups of ${backup.name}`)
+  const repository = await prepareRepository(container, await opening, { ...tools, open }, signal)
+  setStatus(null)
+  return await work({ container, repository })
 }
 
 const count = z.number().default(0)

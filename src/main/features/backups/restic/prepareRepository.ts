@@ -5,7 +5,7 @@ import type { BackupTools } from '../backupTools.ts'
 import { findReachableNode } from '../findReachableNode.ts'
 import { removeDeadLocks } from './locks.ts'
 import { nextRepository, type Repository } from './repository.ts'
-import { withRestic, type ResticContainer, type ResticTools } from './resticContainer.ts'
+import { ResticContainer, type ResticTools } from './resticContainer.ts'
 import { EXIT_NO_REPOSITORY } from './resticErrors.ts'
 
 type Runner = Pick<ResticContainer, 'run' | 'toError'>
@@ -85,13 +85,12 @@ export async function pruneRepository(
   signal: AbortSignal,
 ): Promise<void> {
   const node = await findReachableNode(tools, preferredNode, signal)
-  await withRestic({ node, tools }, signal, async (container) => {
-    await removeDeadLocks(container, repository, tools, signal)
-    const result = await exclusively(repository, signal, () =>
-      container.run(repository, 'restic prune', signal),
-    )
-    // restic exits with 0 even if the storage refused to delete files.
-    if (result.code !== 0 || result.stderr.includes('unable to remove'))
-      throw container.toError(repository, result)
-  })
+  await using container = await ResticContainer.start({ node, tools }, signal)
+  await removeDeadLocks(container, repository, tools, signal)
+  const result = await exclusively(repository, signal, () =>
+    container.run(repository, 'restic prune', signal),
+  )
+  // restic exits with 0 even if the storage refused to delete files.
+  if (result.code !== 0 || result.stderr.includes('unable to remove'))
+    throw container.toError(repository, result)
 }

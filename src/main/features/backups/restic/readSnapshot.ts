@@ -8,7 +8,7 @@ import type { Dump } from '../databases/loadDatabase.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import { removeDeadLocks } from './locks.ts'
 import { contentPath } from './repository.ts'
-import { ResticContainer, withRestic, type ResticOptions } from './resticContainer.ts'
+import { ResticContainer, type ResticOptions } from './resticContainer.ts'
 
 export interface ReadOptions extends Omit<ResticOptions, 'tools'> {
   readonly tools: Pick<BackupTools, 'copies' | 'logins' | 'nodeHost'>
@@ -31,11 +31,10 @@ async function runReader(
   onLine?: (line: string) => void,
 ): Promise<void> {
   const repository = await options.tools.copies.openRepositoryOf(options.backup, signal)
-  await withRestic(options, signal, async (container) => {
-    await removeDeadLocks(container, repository, options.tools, signal)
-    const result = await container.run(repository, script, signal, onLine)
-    if (result.code !== 0) throw container.toError(repository, result)
-  })
+  await using container = await ResticContainer.start(options, signal)
+  await removeDeadLocks(container, repository, options.tools, signal)
+  const result = await container.run(repository, script, signal, onLine)
+  if (result.code !== 0) throw container.toError(repository, result)
 }
 
 const dumpCommand = ({ sha256, kind }: StoredBackup): string =>
@@ -107,13 +106,9 @@ export function openDump(options: ReadOptions, signal: AbortSignal): Dump {
   const { backup, tools } = options
   async function* read(): AsyncGenerator<Uint8Array> {
     const repository = await tools.copies.openRepositoryOf(backup, signal)
-    const container = await ResticContainer.start(options, signal)
-    try {
-      await removeDeadLocks(container, repository, tools, signal)
-      yield* container.stream(repository, dumpCommand(backup), signal)
-    } finally {
-      await container.close()
-    }
+    await using container = await ResticContainer.start(options, signal)
+    await removeDeadLocks(container, repository, tools, signal)
+    yield* container.stream(repository, dumpCommand(backup), signal)
   }
   const print = (bytes: Uint8Array): string => `echo '${Buffer.from(bytes).toString('base64')}' | base64 -d`
   return {

@@ -17,7 +17,7 @@ import { createSnapshotSources, withSnapshotWriter, type SnapshotWriter } from '
 import { removeDeadLocks } from './locks.ts'
 import { pruneRepository } from './prepareRepository.ts'
 import { openDump, verifySnapshot } from './readSnapshot.ts'
-import { ResticContainer, withRestic } from './resticContainer.ts'
+import { ResticContainer } from './resticContainer.ts'
 import { snapshotDump } from './snapshotDump.ts'
 
 const { signal } = new AbortController()
@@ -60,6 +60,11 @@ beforeEach(() => {
   }
   tools = swarm.context({ copies }).tools
 })
+
+async function withContainer<T>(work: (container: ResticContainer) => Promise<T>): Promise<T> {
+  await using container = await ResticContainer.start({ node, tools }, signal)
+  return await work(container)
+}
 
 const withWriter = <T>(work: (writer: SnapshotWriter) => Promise<T>): Promise<T> =>
   withSnapshotWriter({ node, tools, destination: 's3', backup, setStatus: () => {} }, signal, work)
@@ -116,9 +121,7 @@ describe('a snapshot of files', () => {
 describe('the container', () => {
   test('is stopped if restic keeps retrying', async () => {
     results = { check: { stderr: 'Stat(<config/>) returned error, retrying after 1s\n'.repeat(4) } }
-    const { code } = await withRestic({ node, tools }, signal, (each) =>
-      each.run(repositoryIn(storage), 'restic check', signal),
-    )
+    const { code } = await withContainer((each) => each.run(repositoryIn(storage), 'restic check', signal))
     expect([code, swarm.node1.created[0]?.state]).toEqual([null, 'exited'])
   })
 
@@ -177,9 +180,7 @@ describe('a lock', () => {
     const hostname = change(owner) ?? swarm.node2.created[0]?.config['Hostname']
     storage = new MemoryStorage(`repo-1/locks/${ID}`)
     results = { list: { stdout: `${ID} ${JSON.stringify({ hostname })}\n` } }
-    await withRestic({ node, tools }, signal, (each) =>
-      removeDeadLocks(each, repositoryIn(storage), tools, signal),
-    )
+    await withContainer((each) => removeDeadLocks(each, repositoryIn(storage), tools, signal))
     return storage.files.size === 1
   }
   const failRequests = (): never => {

@@ -6,12 +6,11 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { controlContainer } from '../../../core/docker/api/containers.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { createScratchName } from '../../../core/containers/scratchContainers.ts'
+import { createScratchName, removeContainer } from '../../../core/containers/scratchContainers.ts'
 import { startHelper } from '../../../core/containers/startHelper.ts'
 import type { Repository } from './repository.ts'
 import { createRetryLimit, toResticError, type ResticFailure } from './resticErrors.ts'
@@ -74,7 +73,7 @@ export class ResticContainer {
     this.name = name
   }
 
-  /** The caller must call `close`. Throws AppError `image.unresolved` if the node cannot pull the image. */
+  /** Throws AppError `image.unresolved` if the node cannot pull the image. */
   static async start(
     { node, tools, user, volumes }: ResticOptions,
     signal: AbortSignal,
@@ -199,17 +198,6 @@ export class ResticContainer {
       // The container is already gone, or will be.
     }
   }
-}
 
-export async function withRestic<T>(
-  options: ResticOptions,
-  signal: AbortSignal,
-  work: (container: ResticContainer) => Promise<T>,
-): Promise<T> {
-  const container = await ResticContainer.start(options, signal)
-  try {
-    return await work(container)
-  } finally {
-    await container.close()
-  }
+  [Symbol.asyncDispose] = (): Promise<void> => this.close()
 }

@@ -4,12 +4,16 @@ import { randomBytes } from 'node:crypto'
 import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { labelMap, list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
 import { listVolumes } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
-import { isAbandoned, scratchLabel, scratchLabels } from '../../../core/containers/scratchContainers.ts'
+import {
+  removeContainer,
+  isAbandoned,
+  scratchLabel,
+  scratchLabels,
+} from '../../../core/containers/scratchContainers.ts'
 import {
   createVolume,
   listVolumeContainers,
