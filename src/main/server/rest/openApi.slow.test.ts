@@ -47,6 +47,10 @@ async function fillPath(path: string): Promise<string> {
   const [, list, rest] = /^(.*?)\/:\w+(.*)$/.exec(path) ?? []
   if (list === undefined) return path
   if (list.endsWith('/join-token')) return `${list}/worker${rest}`
+  if (list === '/api/operations') {
+    const { json } = await sendRequest(host, 'POST', '/api/swarm/services/shop_web/scale', { replicas: 3 })
+    return `${list}/${String(getPath(json, 'data', 'id'))}`
+  }
   const data = (await sendRequest(host, 'GET', list.replace(/\/builds$/, ''))).json?.['data']
   const [first] = z
     .array(z.unknown())
