@@ -45,11 +45,11 @@ export const shouldRollBack = (deploy: GuardedDeploy, { ruleId }: Pick<Caller, '
   deploy.neverRollBack !== true && (deploy.isAutomatic === true || ruleId !== undefined)
 
 /** Runs the website check and returns its result. Yields each progress message, converted with `toUpdate`. */
-export async function* runSiteGuard<Update>(
-  guard: SiteGuard,
+export async function* runSiteGuard<Update, Verdict>(
+  guard: (signal: AbortSignal) => AsyncGenerator<string, Verdict>,
   toUpdate: (detail: string) => Update,
   signal: AbortSignal,
-): AsyncGenerator<Update, SiteVerdict | null> {
+): AsyncGenerator<Update, Verdict> {
   const messages = guard(signal)
   for (;;) {
     const next = await messages.next()

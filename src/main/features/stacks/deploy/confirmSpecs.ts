@@ -6,53 +6,43 @@ import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction
 import { formatList } from '../../../core/actions/previewText.ts'
 import { trackRequestedSpec } from '../../../core/actions/requestedSpec.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
-import { runToEnd } from '../../../core/actions/steps.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/jobs/timeouts.ts'
 import { listServices } from '../../../core/docker/api/services.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { rawService } from '../../../core/state/read/rawService.ts'
 import { normalizeService } from '../../../core/state/records/serviceRecord.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
+import type { Check } from './runPhases.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 
+const DOWN_CHECK_TIMEOUT_MS = 20_000
+
 export async function* confirmSpecs(
-  updates: AsyncIterable<StepStatus>,
   pending: PendingPlan,
   tools: StepTools,
   stop: AbortSignal,
-): AsyncGenerator<StepStatus> {
+): ReturnType<Check> {
   const find = (engine: Engine, signal: AbortSignal) => findReplaced(engine, pending, signal)
-  for await (const status of updates) {
-    if (status.state !== 'converged') {
-      // An error in this check must not replace the deploy's result.
-      yield await withDownServices(status, tools, stop).catch(() => status)
-      continue
-    }
-    const replaced = await runToEnd(retryRequest(tools, stop, find, CONNECTION_TIMEOUT_MS))
-    const end = (state: StepStatus['state'], detail: string) => ({
-      ...status,
-      state,
-      detail,
-      log: [...status.log.filter((line) => line !== status.detail), detail],
-    })
-    if (replaced === null) yield end('stopped', 'Stopped before the final check; all changes were applied')
-    else if (replaced.value.length === 0) yield status
-    else
-      yield end(
-        'superseded',
-        `Someone else changed or removed ${formatList(replaced.value)} during the deploy`,
-      )
-  }
+  const attempts = retryRequest(tools, stop, find, CONNECTION_TIMEOUT_MS)
+  let next = await attempts.next()
+  for (; next.done !== true; next = await attempts.next()) yield* next.value.log ?? []
+  const replaced = next.value
+  if (replaced === null)
+    return { state: 'stopped', detail: 'Stopped before the final check; all changes were applied' }
+  const detail = `Someone else changed or removed ${formatList(replaced.value)} during the deploy`
+  return replaced.value.length === 0 ? null : { state: 'superseded', detail }
 }
 
-async function withDownServices(status: StepStatus, tools: StepTools, stop: AbortSignal) {
-  if (!['failed', 'paused', 'rolledBack'].includes(status.state)) return status
-  const failed = status.steps.flatMap(({ state, facts }) => (state === 'failed' && facts?.services) || [])
-  const found = await listServices(await tools.engine(stop), stop, { status: true })
+export async function explainDownServices({ state, steps, detail }: StepStatus, tools: StepTools) {
+  const failed = steps.flatMap((step) => (step.state === 'failed' && step.facts?.services) || [])
+  if (failed.length === 0 || !['failed', 'paused', 'rolledBack'].includes(state)) return {}
+  const signal = abortAfter(DOWN_CHECK_TIMEOUT_MS)
+  const found = await listServices(await tools.engine(signal), signal, { status: true })
   const stopped = found.map((each) => normalizeService(each)).filter(({ running }) => running === 0)
   const down = failed.filter((name) => stopped.some((each) => each.name === name && !runsToCompletion(each)))
-  const detail = `${formatList(down)} ${down.length === 1 ? 'is' : 'are'} down. ${status.detail}`
-  return down.length === 0 ? status : { ...status, detail, downServices: down }
+  const text = `${formatList(down)} ${down.length === 1 ? 'is' : 'are'} down. ${detail}`
+  return down.length === 0 ? {} : { detail: text, downServices: down }
 }
 
 async function findReplaced(

@@ -24,7 +24,7 @@ async function runCopy(isReachable: boolean) {
   })
   onTestFinished(() => fake.close())
   const copies = [{ target: '/up', mount: { Source: 'up' }, nodeId: 'n1', image: 'web', nested: [] }]
-  const { copies: steps } = createContainerFileSteps(
+  const { phases } = createContainerFileSteps(
     stub({
       pending: { projectServices: [{ id: 'id', name: 'web', before: Spec, after: Spec, copies }] },
       tools: {
@@ -33,7 +33,7 @@ async function runCopy(isReachable: boolean) {
       },
     }),
   )
-  const step = steps[0]?.[0] ?? expect.fail('There is no step.')
+  const step = phases[0]?.steps[0] ?? expect.fail('There is no step.')
   const progress = step.run(stub({ engine: async () => fake.engine }), new AbortController().signal)
   const runToEnd = async () => {
     while ((await progress.next()).done !== true);

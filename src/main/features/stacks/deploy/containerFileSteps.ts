@@ -12,6 +12,7 @@ import { constraintsOf, withConstraints } from '../../storage/index.ts'
 import { runsOnce } from '../model/readStartOrder.ts'
 import { copyContainerFiles, type FileOrigins } from './copyContainerFiles.ts'
 import type { DeployRun } from './deploySteps.ts'
+import type { StepsPhase } from './runPhases.ts'
 
 const HOLD_CONSTRAINT = 'node.labels.swarmdeck.copying-files==true'
 const STOP_ALL = { Parallelism: 0, Order: 'stop-first', FailureAction: 'continue' }
@@ -97,8 +98,22 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     },
   })
 
+  const releaseStep = (service: PlannedProjectService): Step => ({
+    title: `Let ${service.name} run again`,
+    async *run(context, stop) {
+      // The second update replaces the held spec as Docker's previous version.
+      for (const _ of [1, 2]) yield* setHold(service, false, context, stop)
+      return { state: 'done', detail: '' }
+    },
+  })
+
   return {
-    copies: services.map((each) => [copyStep(each)]),
+    phases: services.map((each): StepsPhase => ({
+      steps: [copyStep(each)],
+      afterFailure: () => (held.has(each) ? [releaseStep(each)] : []),
+      explainFailure: ({ detail }) =>
+        held.has(each) ? { detail: `${detail}. ${each.name} stays stopped until you deploy again` } : {},
+    })),
     /** Restores the spec first, because Docker keeps it as the version to roll back to. */
     afterHold: (name: string, step: Step): Step => ({
       ...step,
@@ -107,14 +122,5 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
         return yield* step.run(context, stop)
       },
     }),
-    releases: services.map((service): Step => ({
-      title: `Let ${service.name} run again`,
-      always: true,
-      async *run(context, stop) {
-        // The second update replaces the held spec as Docker's previous version.
-        for (const _ of held.has(service) ? [1, 2] : []) yield* setHold(service, false, context, stop)
-        return { state: 'done', detail: '' }
-      },
-    })),
   }
 }

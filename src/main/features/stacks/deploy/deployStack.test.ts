@@ -3,6 +3,7 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
 import { stub } from '../../../../testing/stub.ts'
 import type { SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
+import type { Step } from '../../../core/actions/steps.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { deployPlan } from './deployStack.ts'
 import { runDeploySteps } from './deploySteps.ts'
@@ -41,8 +42,45 @@ it.each(['converged', 'failed'] as const)('ends a conversion as %s if its check 
     replacement: { start: () => ({ steps: [], verify, mayBeDown: () => true }) },
   })
   const { tools, signal } = swarm.context()
-  const updates = runDeploySteps(pending, { secrets: {}, configs: {} }, tools, swarm.steps, signal)
+  const updates = runDeploySteps(pending, tools, swarm.steps, signal)
   const states = []
   for await (const status of updates) states.push(status.state, status.steps.at(-1)?.state)
   expect(states).toEqual(['running', 'running', state, state === 'failed' ? 'failed' : 'done'])
+})
+
+it.each([
+  { failing: 'record', isWithdrawn: true },
+  { failing: 'down', isWithdrawn: false },
+])('withdraws the return to Compose if "$failing" fails: $isWithdrawn', async ({ failing, isWithdrawn }) => {
+  let hasRecorded = false
+  const steps = ['record', 'down'].map((title): Step => ({
+    title,
+    async *run() {
+      yield { detail: '' }
+      if (title === failing) throw new Error('The connection was lost.')
+      hasRecorded = true
+      return { state: 'done', detail: '' }
+    },
+  }))
+  const pending = stub<PendingPlan>({
+    plan: { stack: 'shop', items: [] },
+    networks: [],
+    objects: [],
+    services: [],
+    removed: [],
+    replacement: { start: () => ({ steps, mayBeDown: () => hasRecorded }) },
+  })
+  const undos: unknown[] = []
+
+  await expect(async () => {
+    for await (const { undo } of runDeploySteps(
+      pending,
+      toolsWith({}),
+      stub({}),
+      new AbortController().signal,
+    ))
+      undos.push(undo)
+  }).rejects.toThrow('A step failed')
+
+  expect(undos.includes(null)).toBe(isWithdrawn)
 })

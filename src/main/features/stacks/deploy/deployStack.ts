@@ -7,7 +7,6 @@ import { assertUnchanged } from './applyService.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { networkNames, readLiveSwarm, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import { proposeDeploy } from '../plan/planServices.ts'
-import { withRemovalNotes } from './pruneLast.ts'
 import { recordDeploy } from './recordDeploy.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
@@ -18,12 +17,9 @@ import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
 import { clusterTime } from '../../../core/state/clusterState.ts'
 import { markGenerated } from '../plan/generatedObjects.ts'
-import { withUnusedRemoved } from './removeUnused.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
 import { createPullStep } from '../build/pullStep.ts'
 import { TASK_DEFAULT_FIELD } from '../plan/updateDefaults.ts'
-import { toProxySteps } from '../domains/proxySetupStep.ts'
-import { withPrunedBuilds } from './pruneBuilds.ts'
 
 /** Listing a container's changes can take a minute, so a deploy trusts a plan that is newer than this. */
 const FILE_CHECK_VALID_MS = 30_000
@@ -201,7 +197,7 @@ export async function startDeploy(
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
   const marked = { ...pendingPlan, objects: markGenerated(pendingPlan) }
-  const { undo, withFingerprints, onEnd, isStuck, version, saveLog, ...callbacks } = await recordDeploy(
+  const { undo, onEnd, isStuck, version, saveLog, ...callbacks } = await recordDeploy(
     marked,
     tools,
     live,
@@ -211,34 +207,13 @@ export async function startDeploy(
   for (const { message, hint } of plan.findings.filter(keepsOldFiles))
     tools.addAdvice?.({ text: `${message} ${hint}` })
   if (newDomains.length > 0) tools.addAdvice?.({ text: FORWARDED_ADVICE })
-  const proxySteps = toProxySteps(pendingPlan.proxySetup, tools)
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
-  const findRevision = (names: readonly string[]) =>
-    tools.stacks.revisions
-      .list(pendingPlan.swarmId, plan.stack)
-      .find(
-        ({ revision, document }) =>
-          revision.outcome === 'converged' && names.every((name) => name in document.digests),
-      )?.revision.number
   return {
     kind: 'started',
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
-      run: (steps, stop) => {
-        const updates = runDeploySteps(
-          marked,
-          existingIds,
-          tools,
-          steps,
-          stop,
-          callbacks,
-          proxySteps,
-          siteGuard,
-        )
-        const pruned = withPrunedBuilds(withRemovalNotes(updates, findRevision), marked, tools, steps, stop)
-        return withFingerprints(withUnusedRemoved(pruned, marked, tools, steps, stop))
-      },
+      run: (steps, stop) => runDeploySteps(marked, tools, steps, stop, { existingIds, callbacks, siteGuard }),
     },
     warnings: [
       ...plan.findings.flatMap(({ severity, code, message, hint }) =>

@@ -10,6 +10,7 @@ import {
 } from '../../../../testing/engine/fakeEngine.ts'
 import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
+import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { runDeploySteps } from './deploySteps.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
@@ -93,7 +94,6 @@ async function deploy(
     state: () => emptyClusterState({ state: 'idle' }),
   }
   const updates: StepStatus[] = []
-  const ids = { secrets: {}, configs: {} }
   const recordedLogins: Array<readonly [string, string]> = []
   const callbacks = {
     onCredentialsChange: (id: string, login: string) => void recordedLogins.push([id, login]),
@@ -108,11 +108,10 @@ async function deploy(
     }
     for await (const each of runDeploySteps(
       { ...pendingPlan(services), listedNetworks, folders },
-      ids,
-      logins,
+      toolsWith(logins),
       tools,
       new AbortController().signal,
-      callbacks,
+      { callbacks },
     ))
       updates.push(each)
   } catch (thrown) {
@@ -299,13 +298,7 @@ it('reports a failed job while another service is stuck, and fails the deploy wi
   }
   const plan = pendingPlan([wanted('job', null), wanted('web', null)])
   let last: StepStatus | undefined
-  for await (last of runDeploySteps(
-    plan,
-    { secrets: {}, configs: {} },
-    deps,
-    tools,
-    new AbortController().signal,
-  ))
+  for await (last of runDeploySteps(plan, toolsWith(deps), tools, new AbortController().signal))
     if (/job: .*code 7.*web: /.test(last.detail))
       tasks[1] = { ID: 'w', ServiceID: 'id-web', Status: { State: 'complete' } }
   expect(last).toMatchObject({

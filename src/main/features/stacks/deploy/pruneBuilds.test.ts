@@ -7,9 +7,8 @@ import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.
 import { byId, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { stub } from '../../../../testing/stub.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import { withPrunedBuilds } from './pruneBuilds.ts'
+import { pruneBuilds } from './pruneBuilds.ts'
 
 const image = (number: number) => localImageName(`my-app_build@sha256:${String(number).repeat(64)}`)
 const specOf = (number: number) => ({ TaskTemplate: { ContainerSpec: { Image: image(number) } } })
@@ -56,14 +55,12 @@ async function prune(histories: Record<string, StoredRevision[]>, running: Recor
       },
     },
   }
-  const updates = withPrunedBuilds(
-    stub([stub<StepStatus>({ state: 'converged', log: [] })]),
+  await pruneBuilds(
     stub({ plan: { stack: 'my-app' }, services: [{ spec: specOf(9), live: null }] }),
     stub(tools),
     stub({ engine: async () => fake.engine }),
     new AbortController().signal,
   )
-  for await (const { state } of updates) expect(state).toBe('converged')
   return all.filter((number) => fake.changes().includes(`DELETE /images/${image(number)}`))
 }
 
@@ -83,17 +80,13 @@ test('keeps the images of running services, and of stacks that share the reposit
   expect(await prune(histories, { my_app: 8, duplicate: 4, run: 2 })).toEqual([1, 3, 5])
 })
 
-test.each([
-  ['a manager', true, 'Unused images were not removed: No answer.'],
-  ['a node', false, 'Unused images were not removed from node1'],
-])('logs that %s did not respond, and lets the deploy succeed', async (_, isManager, line) => {
+test('logs that a node did not respond', async () => {
   const fake = await fakeEngine(
     bodiesByPath({ '/services': [], '/networks': [], '/secrets': [], '/configs': [] }),
   )
   onTestFinished(fake.close)
   const fail = () => Promise.reject(new Error('No answer.'))
-  const updates = withPrunedBuilds(
-    stub([stub<StepStatus>({ state: 'converged', log: [] })]),
+  const log = await pruneBuilds(
     stub({ plan: { stack: 'my-app' }, services: [{ spec: specOf(9), live: null }] }),
     stub({
       clusterState: async () => ({ nodes: byId([nodeOf('node1')]) }),
@@ -101,8 +94,8 @@ test.each([
       connection: { id: 'lab' },
       stacks: { history: { sync: async () => {} }, revisions: { newest: () => [], listAll: () => [] } },
     }),
-    stub({ engine: isManager ? fail : async () => fake.engine }),
+    stub({ engine: async () => fake.engine }),
     new AbortController().signal,
   )
-  expect((await updates.next()).value).toEqual({ state: 'converged', log: [line] })
+  expect(log).toEqual(['Unused images were not removed from node1'])
 })

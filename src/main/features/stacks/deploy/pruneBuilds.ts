@@ -1,8 +1,6 @@
 // Removes the built images that a stack no longer needs from the nodes.
 import { buildRepositoryOf, localImageName, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { pruneLocalImages } from '../../images/index.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
@@ -12,67 +10,53 @@ import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { labelKeyOf } from '../../../../shared/swarm/constraintMatch.ts'
 import { summarizeSpec } from '../../services/index.ts'
 
-const TIMEOUT_MS = 20_000
-
-/** Prunes after a successful deploy, before its last update, so that it still holds the stack's lock. */
-export async function* withPrunedBuilds(
-  updates: AsyncIterable<StepStatus>,
+/** An image that cannot be removed now is removed after a later deploy. */
+export async function pruneBuilds(
   { plan: { stack }, services, swarmId }: PendingPlan,
   tools: StackActionTools,
   steps: StepTools,
-  stop: AbortSignal,
-): AsyncGenerator<StepStatus> {
-  const prune = async (signal: AbortSignal): Promise<string[]> => {
-    const engine = await steps.engine(signal)
-    // Services of other stacks count too, because a duplicate shares its images with the original.
-    const [live, state] = await Promise.all([
-      readLiveSwarm(engine, signal, { configs: [] }),
-      tools.clusterState(signal),
-    ])
-    const name = buildRepositoryOf(stack)
-    // Stacks such as `my_app` and `my-app` share a repository.
-    const others = [
-      ...[...live.services, ...tools.stacks.revisions.newest(swarmId)].filter(
-        (each) => each.stack && buildRepositoryOf(each.stack) === name,
-      ),
-      ...live.services.filter(
-        ({ spec }) => parseBuiltImage(imageOf(spec))?.repository === localImageName(name),
-      ),
-    ].flatMap((each) => each.stack ?? [])
-    const kept = await listKeptImages(
-      tools.stacks,
-      { connectionId: tools.connection.id, swarmId },
-      [stack, ...others],
-      signal,
-    )
-    const users = [...live.services, ...(live.oneOffs ?? [])]
-    const images = new Set([
-      ...kept.map(({ image }) => image),
-      ...users.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
-    ])
-    // Swarm would stop a task whose node loses a label that its service requires.
-    const constraints = users.flatMap(({ spec }) => summarizeSpec(spec).constraints)
-    const labels = new Set([
-      ...[...images].flatMap((image) => parseBuiltImage(image)?.label ?? []),
-      ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
-    ])
-    const retained = { images, labels, names: new Set([localImageName(name)]) }
-    const nodeTools = { ...tools, clusterState: async () => state }
-    const failedHosts = await pruneLocalImages(engine, nodeTools, { name, retained }, signal)
-    return failedHosts.map((host) => `Unused images were not removed from ${host}`)
-  }
+  signal: AbortSignal,
+): Promise<string[]> {
   const hasNewBuild = services.some(
     ({ spec, live }) =>
       parseBuiltImage(imageOf(spec)) !== null && imageOf(spec) !== imageOf(live?.spec ?? {}),
   )
-  for await (const update of updates) {
-    // An image that cannot be removed now is removed after a later deploy.
-    const log =
-      hasNewBuild && update.state === 'converged'
-        ? await prune(withTimeout(stop, TIMEOUT_MS)).catch((error: unknown) => [
-            `Unused images were not removed: ${errorMessage(error)}`,
-          ])
-        : []
-    yield { ...update, log: [...log, ...update.log] }
-  }
+  if (!hasNewBuild) return []
+  const engine = await steps.engine(signal)
+  // Services of other stacks count too, because a duplicate shares its images with the original.
+  const [live, state] = await Promise.all([
+    readLiveSwarm(engine, signal, { configs: [] }),
+    tools.clusterState(signal),
+  ])
+  const name = buildRepositoryOf(stack)
+  // Stacks such as `my_app` and `my-app` share a repository.
+  const others = [
+    ...[...live.services, ...tools.stacks.revisions.newest(swarmId)].filter(
+      (each) => each.stack && buildRepositoryOf(each.stack) === name,
+    ),
+    ...live.services.filter(
+      ({ spec }) => parseBuiltImage(imageOf(spec))?.repository === localImageName(name),
+    ),
+  ].flatMap((each) => each.stack ?? [])
+  const kept = await listKeptImages(
+    tools.stacks,
+    { connectionId: tools.connection.id, swarmId },
+    [stack, ...others],
+    signal,
+  )
+  const users = [...live.services, ...(live.oneOffs ?? [])]
+  const images = new Set([
+    ...kept.map(({ image }) => image),
+    ...users.flatMap(({ spec, imageBefore = '' }) => [imageOf(spec), imageBefore]),
+  ])
+  // Swarm would stop a task whose node loses a label that its service requires.
+  const constraints = users.flatMap(({ spec }) => summarizeSpec(spec).constraints)
+  const labels = new Set([
+    ...[...images].flatMap((image) => parseBuiltImage(image)?.label ?? []),
+    ...constraints.flatMap((each) => labelKeyOf(each) ?? []),
+  ])
+  const retained = { images, labels, names: new Set([localImageName(name)]) }
+  const nodeTools = { ...tools, clusterState: async () => state }
+  const failedHosts = await pruneLocalImages(engine, nodeTools, { name, retained }, signal)
+  return failedHosts.map((host) => `Unused images were not removed from ${host}`)
 }

@@ -10,7 +10,7 @@ import {
   type StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import type { AcceptedAction, StepStatus } from '../../../core/actions/acceptedAction.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { DesiredObject } from '../model/desiredObjects.ts'
 import { stableStringify, textOf } from '../../../../shared/util/json.ts'
@@ -35,8 +35,8 @@ export interface DeployRecorder {
    * stack is new.
    */
   readonly undo: Action | null
-  /** Saves the fingerprints before the last update, so that a plan made right after the deploy has them. */
-  readonly withFingerprints: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
+  /** Call this before the deploy's last update, so that a plan made right afterward has them. */
+  readonly saveFingerprints: () => Promise<void>
   /** Records the operation's outcome, which includes the removal of temporary constraints after the last step. */
   readonly onEnd: Required<AcceptedAction>['onEnd']
   readonly version: Required<AcceptedAction>['version']
@@ -98,17 +98,11 @@ export async function recordDeploy(
   }
   const notCreated = new Set(pending.services.flatMap(({ name, live: current }) => (current ? [] : name)))
   const onService = (name: string) => void notCreated.delete(name)
-  const saveFingerprintsTo =
-    (revisionId: string): DeployRecorder['withFingerprints'] =>
-    (updates) =>
-      runBeforeEnd(
-        () =>
-          stacks.marks.save(revisionId, {
-            ...fingerprints,
-            ...(unapplied.size === 0 && pending.fileFingerprints),
-          }),
-        updates,
-      )
+  // Saving fails if Swarmdeck is shutting down. Later plans then report that a value cannot be compared.
+  const saveFingerprintsTo = (revisionId: string) => () =>
+    stacks.marks
+      .save(revisionId, { ...fingerprints, ...(unapplied.size === 0 && pending.fileFingerprints) })
+      .catch(() => {})
   // Redeploying the same files without changes does not create a revision.
   const hasChanges = document.created + document.updated + document.removed > 0
   const [newest] = stacks.revisions.listAll(swarmId, stack)
@@ -128,7 +122,7 @@ export async function recordDeploy(
       await stacks.variables.save(newest.revision.id, source.env)
     return {
       undo: null,
-      withFingerprints: saveFingerprintsTo(newest.revision.id),
+      saveFingerprints: saveFingerprintsTo(newest.revision.id),
       onEnd: () => {},
       saveLog: () => {},
       isStuck: () => false,
@@ -146,7 +140,7 @@ export async function recordDeploy(
   return {
     undo: undoOf(),
     version: versionOf(revision),
-    withFingerprints: saveFingerprintsTo(revision.id),
+    saveFingerprints: saveFingerprintsTo(revision.id),
     onEnd: (end, detail) =>
       settleRevision(
         stacks,
@@ -271,23 +265,6 @@ export function settleRevision(
 ): void {
   revisions.settle(id, outcomeOf(state), detail, notCreated)
   void history.publish(connectionId, stack)
-}
-
-async function* runBeforeEnd(
-  save: () => Promise<void>,
-  updates: AsyncIterable<StepStatus>,
-): AsyncGenerator<StepStatus> {
-  // Saving fails if Swarmdeck is shutting down. Later plans then report that a value cannot be compared.
-  const trySave = (): Promise<void> => save().catch(() => {})
-  try {
-    for await (const update of updates) {
-      if (update.state !== 'running') await trySave()
-      yield update
-    }
-  } catch (error) {
-    await trySave()
-    throw error
-  }
 }
 
 function outcomeOf(state: OperationState): Outcome {

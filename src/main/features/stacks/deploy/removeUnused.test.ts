@@ -4,9 +4,8 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { stub } from '../../../../testing/stub.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import { withUnusedRemoved } from './removeUnused.ts'
+import { removeUnused } from './removeUnused.ts'
 
 const NAME = 'shop_site_0123abcd'
 const OLD_COPY = { 'com.docker.stack.namespace': 'shop', 'swarmdeck.folder-digest': 'ffffffff' }
@@ -30,7 +29,6 @@ interface Options {
   readonly labels?: object
   readonly services?: readonly object[]
   readonly verb?: string
-  readonly state?: StepStatus['state']
   readonly deleteStatus?: number
 }
 
@@ -65,21 +63,12 @@ async function cleanUp({
     engine: async () => fake.engine,
     state: () => ({ nodes: new Map([['n', { id: 'n', hostname: 'node1' }]]) }),
   }
-  async function* finish(): AsyncGenerator<StepStatus> {
-    yield stub({ state: options.state ?? 'converged', log: [] })
-  }
   const { signal } = new AbortController()
-  const updates = withUnusedRemoved(
-    finish(),
-    stub({ plan: { stack: 'shop', items } }),
-    tools,
-    stub(steps),
-    signal,
+  const log = await removeUnused(stub({ plan: { stack: 'shop', items } }), tools, stub(steps), signal).catch(
+    () => [],
   )
-  let result: StepStatus | undefined
-  for await (const update of updates) result = update
   return {
-    result,
+    log,
     requests: fake.requests,
     isRemoved: fake.requests.some(({ method }) => method === 'DELETE'),
   }
@@ -120,17 +109,15 @@ it.each<[string, Options, boolean]>([
     false,
   ],
 ])('%s', async (_, options, isRemoved) => {
-  expect(await cleanUp(options)).toMatchObject({ isRemoved, result: { state: 'converged' } })
+  expect(await cleanUp(options)).toMatchObject({ isRemoved })
 })
 
-it('sends no request after a failed or unchanged deploy', async () => {
-  for (const options of [{ state: 'failed' }, { verb: 'leave' }] as const)
-    expect((await cleanUp(options)).requests).toEqual([])
+it('sends no request after an unchanged deploy', async () => {
+  expect((await cleanUp({ verb: 'leave' })).requests).toEqual([])
 })
 
 it('only logs a removal that fails', async () => {
-  expect((await cleanUp({ deleteStatus: 409 })).result).toMatchObject({
-    state: 'converged',
-    log: [expect.stringContaining(`volume ${NAME} on node1 was not removed`)],
-  })
+  expect((await cleanUp({ deleteStatus: 409 })).log).toEqual([
+    expect.stringContaining(`volume ${NAME} on node1 was not removed`),
+  ])
 })

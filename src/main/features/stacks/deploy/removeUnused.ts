@@ -4,8 +4,7 @@ import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { findCopyDigest, folderDigestLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import { folderCopyLabel, listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
@@ -25,40 +24,22 @@ import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { findUnusedObjects } from '../plan/generatedObjects.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 
-const TIMEOUT_MS = 20_000
-
-/** Cleans up after a successful deploy, before its last update, so that it still holds the stack's lock. */
-export async function* withUnusedRemoved(
-  updates: AsyncIterable<StepStatus>,
-  pending: PendingPlan,
-  tools: StackActionTools,
-  steps: StepTools,
-  stop: AbortSignal,
-): AsyncGenerator<StepStatus> {
-  for await (const update of updates) {
-    const log: string[] = []
-    if (update.state === 'converged' && pending.plan.items.some(({ verb }) => verb !== 'leave'))
-      await removeUnused(pending, tools, steps, log, withTimeout(stop, TIMEOUT_MS)).catch((error: unknown) =>
-        log.push(`Unused configs, secrets and volumes were not removed: ${errorMessage(error)}`),
-      )
-    yield { ...update, log: [...log, ...update.log] }
-  }
-}
-
-async function removeUnused(
+/** Returns lines for the deploy's log. */
+export async function removeUnused(
   { plan: { stack, items }, swarmId }: PendingPlan,
   { stacks, connection, ...tools }: StackActionTools,
   steps: StepTools,
-  log: string[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string[]> {
+  const log: string[] = []
+  if (items.every(({ verb }) => verb === 'leave')) return log
   const copies = items.filter(({ volume, name }) => volume?.asked === null && findCopyDigest(name))
   const known = stacks.revisions.listAll(swarmId, stack)
   const hasObjects = known.some(({ document }) =>
     document.plan?.items.some(({ kind }) => kind === 'secret' || kind === 'config'),
   )
   // A shorter history may be incomplete, as in a pipeline if the shared history is turned off.
-  if ((!hasObjects && copies.length === 0) || known.length === selectKeptRevisions(known).length) return
+  if ((!hasObjects && copies.length === 0) || known.length === selectKeptRevisions(known).length) return log
 
   // A concurrent deploy records its revision before it creates anything, so the objects are read first.
   const engine = await steps.engine(signal)
@@ -89,7 +70,7 @@ async function removeUnused(
       ...each,
     })),
   ]
-  if (findUnused().length + copies.length === 0) return
+  if (findUnused().length + copies.length === 0) return log
   const specs = (await listServices(engine, signal)).flatMap((raw) =>
     ['Spec', 'PreviousSpec'].map((key): ServiceSpec => recordOf(getPath(raw, key))),
   )
@@ -135,6 +116,7 @@ async function removeUnused(
         nodes.map(({ id, hostname }) => attempt(`volume ${name} on ${hostname}`, () => removeFrom(id))),
       )
   }
+  return log
 }
 
 /** `isComplete` means that every revision since the volume's creation is known. */

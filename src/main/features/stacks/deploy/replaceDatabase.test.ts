@@ -28,9 +28,7 @@ it.each([
     removed: [parseLiveService(old)],
     removedFirst: new Set(),
   })
-  const { tools, signal } = swarm.context()
-  await swarm.settle(
-    runToEnd(runDeploySteps(pending, { secrets: {}, configs: {} }, tools, swarm.steps, signal)),
-  )
+  const { tools, signal } = swarm.context({ stacks: stub({ revisions: { list: () => [] } }) })
+  await swarm.settle(runToEnd(runDeploySteps(pending, tools, swarm.steps, signal)))
   expect(swarm.events.slice(0, expected.length)).toEqual(expected)
 })

@@ -108,7 +108,7 @@ async function setUpStack(live: Live = {}) {
     deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
       const pending = await plan(source)
       expect(pending.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-      const { withFingerprints, onEnd, onObject, onCredentialsChange } = await recordDeploy(
+      const { saveFingerprints, onEnd, onObject, onCredentialsChange } = await recordDeploy(
         pending,
         { stacks, caller: { via: 'rest', user: 'ada' } },
         await readLiveSwarm(engine, signal),
@@ -117,17 +117,13 @@ async function setUpStack(live: Live = {}) {
       )
       for (const object of pending.objects) onObject(object, `id of ${object.name}`)
       for (const [id, login] of Object.entries(sent)) onCredentialsChange(id, login)
-      for await (const _ of withFingerprints(converged())) continue
+      await saveFingerprints()
       onEnd('converged', '')
       const id = stacks.revisions.list('', 'shop')[0]?.revision.id ?? ''
       const written = JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())
       return { id, written }
     },
   }
-}
-
-async function* converged() {
-  yield { state: 'converged' as const, progress: null, detail: '', log: [], steps: [] }
 }
 
 const source = (files: Readonly<Record<string, string>>, more: Partial<StackSource> = {}): StackSource => ({

@@ -30,9 +30,11 @@ it.each([
         return { state: verdict, detail: '' }
       }
     const { tools, signal } = swarm.context()
-    const guarded = { ...tools, guardSites: async () => toGuard(after) }
-    const ids = { secrets: {}, configs: {} }
-    const updates = runDeploySteps(pending, ids, guarded, swarm.steps, signal, {}, [[], []], toGuard(before))
+    const stacks = { revisions: { list: () => [] } }
+    const guarded = { ...tools, stacks, guardSites: async () => toGuard(after) }
+    const updates = runDeploySteps(pending, stub(guarded), swarm.steps, signal, {
+      siteGuard: toGuard(before),
+    })
     const readLastState = async (last = '') => {
       for await (const update of updates) last = update.state
       return last
