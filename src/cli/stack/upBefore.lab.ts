@@ -89,3 +89,43 @@ test.skipIf(!canStartLab)('a command runs before each release', { timeout: 900_0
   expect(await run(0, 'ps', '--services')).toBe('db\nweb\nworker\n')
   expect([await findDatabase(), await visit('pictures/version')]).toEqual([database, 'two'])
 })
+
+const STEPS = {
+  'compose.yaml': `services:
+  web:
+    build: .
+    user: "1000"
+    environment: { A: a, B: b }
+    command: [httpd, -f, -p, "8080", -h, /data]
+    stop_grace_period: 0s
+    ports: [{ target: 8080, published: 8090, mode: host }]
+    volumes: [data:/data]
+    deploy: { endpoint_mode: dnsrr }
+    pre_start:
+      - image: registry.lab:5000/web:2.0
+        user: root
+        command: [sh, -c, 'echo "$$(id -u) $$(cat /version)" >> /data/log; chown -R 1000 /data']
+      - user: "1000"
+        environment: [B=c]
+        working_dir: /data
+        command: [sh, -c, 'echo "$$(id -u) $$A$$B $$(cat /version)" >> log; grep -v broken /version']
+volumes: { data: }`,
+  Dockerfile: 'FROM registry.lab:5000/web:1.0\nCOPY version /',
+  version: 'one',
+}
+
+test.skipIf(!canStartLab)('pre_start steps run in order', { timeout: 600_000 }, async () => {
+  const lab = await freshLab({ hosts: 1, managers: 1 })
+  onTestFinished(() => lab.down())
+  const project = createProjectFolder('shop', STEPS, labTerminal(lab, [1]))
+  async function up(code: number) {
+    const { out, err, ...result } = await project.run(['up'])
+    expect(result.code, out + err).toBe(code)
+    return (await fetch(`http://${lab.address('node1')}:8090/log`)).text()
+  }
+  const first = '0 \n1000 ac one\n'
+  expect([await up(0), await up(0)]).toEqual([first, first])
+  project.write({ version: 'broken' })
+  expect(await up(1)).toBe(`${first}0 \n1000 ac broken\n`)
+  expect((await project.run(['exec', '-T', 'web', 'cat', '/version'])).out).toBe('one')
+})

@@ -43,7 +43,7 @@ async function checkService(
   const hasSameCode = ({ image, labels }: Service): boolean =>
     partOf
       ? BEFORE_LABEL in labels && withoutDigest(image) === withoutDigest(current)
-      : parseImage(image).path === parseImage(current).path
+      : BEFORE_LABEL in labels || parseImage(image).path === parseImage(current).path
   const awaited = listAwaitedJobs(after.Labels ?? {})
   const skipped = all.find(
     (job) =>

@@ -54,6 +54,7 @@ import { chooseFiles, chooseProfiles, proposeBuildSettings, writeRecord } from '
 import { separateNamedVolumes } from './topLevel/separateNamedVolumes.ts'
 import { adaptFileObject } from './topLevel/secretsAndConfigs.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
+import { takeSteps } from './service/preStart.ts'
 
 export interface AdaptResult {
   readonly adaptations: Adaptation[]
@@ -158,9 +159,9 @@ function translate(
   const alwaysPulled = (mapIn(stack.root, 'services')?.items ?? []).flatMap(({ key, value }) =>
     isMap(value) && expandVariables(top, textIn(value, 'pull_policy') ?? '') === 'always' ? keyOf(key) : [],
   )
-  translateServices(top)
+  const steps = translateServices(top)
   translateTopLevel(top)
-  addBeforeCommands(top)
+  addBeforeCommands(top, steps)
   addPortRelay(stack)
   recordProject(top, { variables, alwaysPulled, expanded, dropped })
 
@@ -172,7 +173,8 @@ function translate(
   return { adaptations, problems, name: projectName, unread, variables: [...referenced], source: translated }
 }
 
-function translateServices(top: RuleContext): void {
+/** Returns the `pre_start` steps of each service. */
+function translateServices(top: RuleContext): Map<RuleContext, RuleContext[]> {
   const { stack } = top
   const section = mapIn(top.node, 'services') ?? new YAMLMap()
   for (const { key, value: node } of section.items) {
@@ -193,6 +195,7 @@ function translateServices(top: RuleContext): void {
   }
 
   for (const service of stack.services.values()) recordOneOffServices(service)
+  const steps = new Map(services.map((each) => [each, takeSteps(each)]))
   apply(recordBuild, keepConversion)
   if (!stack.conversion) dropBuildSecrets(stack)
   adaptStartOrder(services, omitted)
@@ -211,6 +214,7 @@ function translateServices(top: RuleContext): void {
   apply(proposeUpdateChoices)
   keepNetworksAttachable(top, services)
   apply((service) => proposeRestartPolicy(service, possibleSetup.includes(service)))
+  return steps
 }
 
 function adaptService(context: RuleContext): void {

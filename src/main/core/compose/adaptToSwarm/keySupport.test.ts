@@ -12,21 +12,24 @@ import {
 
 /** From compose-spec.json (definitions.service) and the schemas for versions 1 and 2.0–2.4. */
 const specServiceKeys =
-  'annotations attach blkio_config build cap_add cap_drop cgroup cgroup_parent command configs container_name cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset credential_spec depends_on deploy develop device_cgroup_rules devices dns dns_opt dns_search domainname entrypoint env_file environment expose extends external_links extra_hosts gpus group_add healthcheck hostname image init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_limit mem_reservation mem_swappiness memswap_limit models network_mode networks oom_kill_disable oom_score_adj pid pids_limit platform ports post_start pre_stop privileged profiles provider pull_policy pull_refresh_after read_only restart runtime scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits use_api_socket user userns_mode uts volume_driver volumes volumes_from working_dir'.split(
+  'annotations attach blkio_config build cap_add cap_drop cgroup cgroup_parent command configs container_name cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpu_shares cpus cpuset credential_spec depends_on deploy develop device_cgroup_rules devices dns dns_opt dns_search domainname entrypoint env_file environment expose extends external_links extra_hosts gpus group_add healthcheck hostname image init ipc isolation label_file labels links log_driver log_opt logging mac_address mem_limit mem_reservation mem_swappiness memswap_limit models network_mode networks oom_kill_disable oom_score_adj pid pids_limit platform ports post_start pre_start pre_stop privileged profiles provider pull_policy pull_refresh_after read_only restart runtime scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal storage_opt sysctls tmpfs tty ulimits umask use_api_socket user userns_mode uts volume_driver volumes volumes_from working_dir'.split(
     ' ',
   )
 const specNetworkKeys =
   'attachable driver driver_opts enable_ipv4 enable_ipv6 external internal ipam labels name'.split(' ')
 const specServiceNetworkKeys =
-  'aliases driver_opts gw_priority interface_name ipv4_address ipv6_address link_local_ips mac_address priority'.split(
+  'aliases driver_opts gw_priority interface_name ipv4_address ipv6_address link_local_ips mac_address priority use_service_name_alias'.split(
     ' ',
   )
-const specTopLevelKeys = 'version name include services networks volumes secrets configs models'.split(' ')
+const specTopLevelKeys = 'version name include services networks volumes secrets configs models jobs'.split(
+  ' ',
+)
 
 const exampleValue = (key: string): string =>
   ({
     build: '.',
     privileged: 'true',
+    pre_start: '[{command: x}]',
     depends_on: '[b]',
     links: '["b:other"]',
     external_links: '[c]',

@@ -144,6 +144,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
     'Swarm does not support post-start hooks.',
     'Move the hook’s command to the image’s entrypoint.',
   ),
+  pre_start: 'rule',
   pre_stop: refused(
     'Swarm does not support pre-stop hooks.',
     'Have the application run the command when it receives the stop signal (stop_signal).',
@@ -173,6 +174,7 @@ export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   tmpfs: 'rule',
   tty: 'kept',
   ulimits: 'kept',
+  umask: refused('Swarm cannot set a task’s umask.', 'Run “umask” in the image’s entrypoint.'),
   use_api_socket: 'rule',
   user: 'kept',
   userns_mode: warned('Tasks use the Docker daemon’s user namespace setting.', daemonSettingHint),
@@ -195,6 +197,10 @@ export const topLevelKeySupport: Readonly<Record<string, KeySupport>> = {
   volumes: 'rule',
   secrets: 'rule',
   configs: 'rule',
+  jobs: refused(
+    'Compose’s jobs are experimental, and Swarmdeck does not deploy them.',
+    'Use “pre_start” for a migration, or a service with a scheduled rule.',
+  ),
   models: refused(
     'Swarm does not support AI models in stack files.',
     'Run the model as a separate service and pass its address in an environment variable.',
@@ -228,4 +234,5 @@ export const serviceNetworkKeySupport: Readonly<Record<string, KeySupport>> = {
   link_local_ips: dropped('Swarm assigns task addresses automatically.'),
   mac_address: dropped('Swarm assigns task addresses automatically.'),
   priority: dropped('Swarm chooses the order of networks.'),
+  use_service_name_alias: refused('A service’s name resolves on all of its networks.', 'Rename the service.'),
 }

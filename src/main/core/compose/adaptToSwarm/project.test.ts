@@ -298,7 +298,7 @@ describe('a service that Swarm cannot run', () => {
     ['ipc: "service:vpn"', '“ipc: service:vpn”'],
     ['networks: { default: { ipv4_address: 172.28.0.2 } }', '“ipv4_address”'],
     ['runtime: nvidia', '“runtime”'],
-    ['pre_start: [{ command: migrate }]', '“pre_start”'],
+    ['pre_start: [{ command: a, privileged: false, per_replica: true }]', '“pre_start” with “per_replica”'],
     [
       'build: { ssh: [default], additional_contexts: { a: b } }',
       '“build.ssh” and “build.additional_contexts”',

@@ -3,6 +3,7 @@
 const topLevelHints: Readonly<Record<string, string>> = {
   name: 'Remove this key. The stack’s name is set when you deploy.',
   include: 'Instead of using “include”, add each file to the stack’s list of files to merge.',
+  jobs: 'Use a service with “deploy.mode: replicated-job” instead.',
   models: 'Remove this key. Swarm does not support models.',
 }
 
@@ -42,14 +43,17 @@ const serviceHints: Readonly<Record<string, string>> = {
   pids_limit: 'Use deploy.resources.limits.pids instead.',
   platform: 'Use a constraint such as “node.platform.arch == x86_64” under deploy.placement.',
   post_start: notInSwarm,
+  pre_start: 'To run these steps, use swarmdeck up, or “Translate” in the stack editor.',
   pre_stop: notInSwarm,
   profiles:
     'Swarm has no profiles, so remove the key or the service. To choose which profiles to include, use swarmdeck up, or “Translate” in the stack editor.',
   provider: notInSwarm,
   pull_policy: 'Remove this key. Nodes pull missing images automatically.',
+  pull_refresh_after: notInSwarm,
   runtime: notInSwarm,
   scale: 'Use deploy.replicas instead.',
   storage_opt: notInSwarm,
+  umask: notInSwarm,
   use_api_socket: 'Mount /var/run/docker.sock and constrain the service to managers.',
   uts: notInSwarm,
   volume_driver: 'Set the driver on the volume in the top-level volumes section.',
@@ -62,13 +66,14 @@ const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = 
   ipam: { options: notInSwarm },
   'ipam.config': { gateway: notInSwarm, ip_range: notInSwarm, aux_addresses: notInSwarm },
   networks: { enable_ipv6: 'Give the network an IPv6 subnet under ipam.config.', enable_ipv4: notInSwarm },
-  mount: { create_host_path: notInSwarm, image: notInSwarm },
+  mount: { create_host_path: notInSwarm, recursive: notInSwarm, image: notInSwarm },
   use: {
     priority: notInSwarm,
     gw_priority: notInSwarm,
     link_local_ips: notInSwarm,
     mac_address: notInSwarm,
     interface_name: notInSwarm,
+    use_service_name_alias: notInSwarm,
   },
   port: {
     host_ip: 'Remove this key. Swarm publishes ports on all addresses of a node.',

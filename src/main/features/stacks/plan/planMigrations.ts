@@ -49,7 +49,14 @@ export async function planMigrations(
     const lastRun = live === null ? 'failed' : await readLastRun(live, deps, signal)
     // A new build of a local image has the same name.
     const isRebuilt = compared.some((each) => each.item.isRebuilt === true && each.image === service.image)
-    const hasChanged = item.fields.length > 0 || isRebuilt
+    // A step with its own image must also run for a new image of its service.
+    const source = compared.find(
+      ({ key, image }) => key === spec.Labels?.[BEFORE_LABEL] && image !== service.image,
+    )
+    const hasChanged =
+      item.fields.length > 0 ||
+      isRebuilt ||
+      source?.item.fields.some((each) => each.name === 'image') === true
     if (!isRollback && (lastRun === 'failed' || hasChanged || mountsProject(spec, project)))
       return withNewRun(service, lastRun, hasChanged)
     if (isRollback && (lastRun !== 'complete' || item.fields.length > 0))

@@ -416,6 +416,8 @@ describe('a migration', () => {
     await stack.deploy(edited('1', '1'))
     expect((await stack.plan(edited('2', '1'))).outageRisks?.[0]?.text).toContain('without its migration')
     expect((await stack.plan(edited('2', '2'))).outageRisks).toBeUndefined()
+    await stack.deploy(edited('1', 'tools'))
+    expect(await stack.changes(edited('2', 'tools'))).toEqual(['update edit_web', 'update edit_migrate'])
   })
 
   it('is pinned to the node of the data that it shares', async () => {

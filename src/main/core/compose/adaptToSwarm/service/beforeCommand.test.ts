@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { toBeforeChoice } from '../../../../../shared/compose/beforeCommands.ts'
 import { readProjectRecord } from '../../../../../shared/compose/projectRecord.ts'
-import type { AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
+import type { AdaptChoices, StackSource } from '../../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf } from '../../../../../shared/util/json.ts'
 import { translateFiles } from '../../../../../testing/compose/translatedProject.ts'
 import { loadStack } from '../../loadStack.ts'
@@ -10,15 +10,25 @@ import { loadStack } from '../../loadStack.ts'
 const WEB = 'web: { build: . }'
 const DB = 'db: { image: "postgres:17" }'
 
-function translate(lines: string[], choices: AdaptChoices = toBeforeChoice('web', 'migrate'), files = {}) {
+function translate(
+  lines: string[],
+  choices: AdaptChoices = toBeforeChoice('web', 'migrate'),
+  files = {},
+  deployed?: StackSource,
+) {
   const text = `services:\n${lines.map((each) => `  ${each}\n`).join('')}networks: { back: {} }`
-  const { source } = translateFiles({ 'compose.yml': text, Dockerfile: 'FROM node', ...files }, { choices })
+  const { source } = translateFiles(
+    { 'compose.yml': text, Dockerfile: 'FROM node', ...files },
+    { choices, ...(deployed && { deployed }) },
+  )
   const services = recordOf(getPath(parse(source.files[0]?.text ?? ''), 'services'))
   const order = Object.entries(services).flatMap(([name, service]) => {
     const after = getPath(service, 'deploy', 'labels', 'swarmdeck.after')
     return typeof after === 'string' ? [[name, after] as const] : []
   })
   return {
+    source,
+    services,
     record: readProjectRecord(source),
     job: recordOf(services['web-before']),
     order: Object.fromEntries(order),
@@ -114,10 +124,70 @@ test.each([
   expect(translate([WEB, `db: { image: "postgres:17", ${settings} }`]).order['web-before']).toBe(order)
 })
 
-test('starts nginx after its upstream', () => {
+test('starts nginx after its upstream, unless that is a cycle or changes a deployed project', () => {
   const proxy = 'proxy: { image: nginx, volumes: ["./site.conf:/etc/nginx/conf.d/site.conf:ro"] }'
-  const { order } = translate([WEB, proxy], undefined, { 'site.conf': 'proxy_pass http://web:8000;' })
-  expect(order['proxy']).toBe('web:started')
+  const files = { 'site.conf': 'proxy_pass http://web:8000;' }
+  const first = translate([WEB, proxy], {}, files)
+  expect(first.order).toEqual({ proxy: 'web:started' })
+  expect(translate([WEB, proxy], {}, files, first.source).order).toEqual(first.order)
+  expect(translate([WEB, proxy], undefined, files).order['proxy']).toBe('web:started')
+  const unordered = translate([WEB, proxy], {}, { 'site.conf': '' }).source
+  expect(translate([WEB, proxy], {}, files, unordered).order).toEqual({})
+  const cyclic = translate(['web: { build: ., depends_on: [proxy] }', proxy], {}, files)
+  expect(cyclic.order).toEqual({ web: 'proxy:started' })
+})
+
+const STEPS = `web: { build: ., image: app, user: app, command: serve, environment: { A: a, B: b }, depends_on: [db], pre_start: [
+      { image: busybox, user: root, command: chown app /data, per_replica: false },
+      { command: [migrate], environment: [B=c, HOME], working_dir: /db }, { image: app } ] }`
+
+test('runs the pre_start steps in order, and then the stored command', () => {
+  const { services, order, record, errors } = translate([STEPS, DB])
+  const done = (count: number) =>
+    ['db:started', ...[1, 2, 3].slice(0, count).map((each) => `web-pre-start-${each}:completed`)].join()
+  expect([errors, order]).toEqual([
+    [],
+    {
+      'web-pre-start-1': done(0),
+      'web-pre-start-2': done(1),
+      'web-pre-start-3': done(2),
+      'web-before': done(3),
+      web: `${done(3)},web-before:completed`,
+    },
+  ])
+  const image = 'swarmdeck.invalid/unbuilt'
+  expect(services).toMatchObject({
+    'web-pre-start-1': {
+      image: 'busybox',
+      user: 'root',
+      command: 'chown app /data',
+      environment: { B: 'b' },
+    },
+    'web-pre-start-2': { image, user: 'app', working_dir: '/db', environment: ['A=a', 'B=c', 'HOME'] },
+    'web-pre-start-3': { image, command: 'serve' },
+  })
+  expect(Object.keys(record?.builds ?? {}).toSorted()).toEqual([
+    'web',
+    'web-before',
+    'web-pre-start-2',
+    'web-pre-start-3',
+  ])
+})
+
+test.each([
+  [{ way: 'accept', text: 'pre_start' }, ['web', 'db']],
+  [{ way: 'omit' }, ['db']],
+])('keeps the earlier choice %j for a service with pre_start', (choice, names) => {
+  const { services, errors } = translate([STEPS, DB], { 'services.web': choice })
+  expect([Object.keys(services), errors]).toEqual([names, []])
+})
+
+test('gives the reason for a newer Compose key', () => {
+  const text = `services: { a: { image: a, umask: 0o022, networks: { default: { use_service_name_alias: false } } } }
+jobs: { b: { image: b, triggers: { manual: true } } }`
+  const { source } = translateFiles({ 'compose.yml': text })
+  expect(loadStack(source).problems).toEqual([])
+  expect(JSON.stringify(readProjectRecord(source)?.notes)).toMatch(/task’s umask.*jobs are experimental/)
 })
 
 test.each([

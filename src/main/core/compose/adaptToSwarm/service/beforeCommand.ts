@@ -1,5 +1,5 @@
-// Generates a migration service for each command that must run before a release. It copies the translated service,
-// so that both get the same image, variables and storage.
+// Generates a migration service for each `pre_start` step, and each command that must run before a release. It copies
+// the translated service, so that both get the same image, variables and storage.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap } from 'yaml'
 import { beforeChoiceId, readBeforeCommands } from '../../../../../shared/compose/beforeCommands.ts'
@@ -28,9 +28,10 @@ import { findBuiltDatabase, readStages } from './builtImage.ts'
 import { networksOf } from './networking.ts'
 import { adaptMigration, readAfterLabel } from './startOrder.ts'
 import { runsBroker } from './updateChoices.ts'
+import { applyStep } from './preStart.ts'
 
 /** The migration runs beside the old version, so a reservation could leave it without a node. */
-const SERVER_KEYS = `ports expose hostname labels command deploy.labels deploy.mode deploy.replicas
+const SERVER_KEYS = `ports expose hostname labels deploy.labels deploy.mode deploy.replicas
   deploy.rollback_config deploy.resources.reservations deploy.placement.max_replicas_per_node`.split(/\s+/)
 const SERVER_COMMAND = /^($|-|(postgres|mysqld|mariadbd|mongod)\b)|-server\b/
 const WAYS = [
@@ -39,9 +40,13 @@ const WAYS = [
 ]
 
 /** Must run after all other rules for services, volumes, secrets and configs. */
-export function addBeforeCommands(top: RuleContext): void {
+export function addBeforeCommands(
+  top: RuleContext,
+  steps: ReadonlyMap<RuleContext, readonly RuleContext[]>,
+): void {
   const { services, runOnce, choices, deployed, conversion } = top.stack
   if (conversion) return
+  for (const [source, each] of steps) for (const step of each) addStep(source, step)
   const commands = readBeforeCommands(choices)
   const offered = [...services].flatMap(([service, each]) =>
     !isDeployed(each) || runOnce.has(service) || runsDatabaseServer(each) || runsBroker(each) ? [] : service,
@@ -70,8 +75,15 @@ export function addBeforeCommands(top: RuleContext): void {
       ways: id in choices ? WAYS : [],
       report: () => (isRefused ? ['error', 'beforeCommand'] : undefined),
     })
-    if (source && !problem && isDeployed(source)) addMigration(source, id, args.words)
+    if (source && !problem && isDeployed(source)) addCommand(source, id, args.words)
   }
+  for (const [server, { cachedBy }] of Object.entries(top.stack.upstreams))
+    for (const proxy of cachedBy) {
+      // A new label would change a project whose files have not changed.
+      const [node] = (deployed?.services.has(server) && deployed.services.get(proxy)) || []
+      if (!node || readAfterLabel(node).some(({ service }) => service === server))
+        orderProxy(services.get(proxy), services.get(server))
+    }
 }
 
 const isDeployed = ({ stack, service }: RuleContext): boolean =>
@@ -96,32 +108,57 @@ function toArguments(command: string): { readonly words: readonly string[]; read
   return 'problem' in parsed ? { words: [], problem: parsed.problem.replace(/\.$/, '') } : parsed
 }
 
-function addMigration(source: RuleContext, id: string, words: readonly string[]): void {
+function addCommand(source: RuleContext, id: string, words: readonly string[]): void {
+  const { stack } = source
+  const name = uniqueName(stack.root, 'services', `${source.service}-before`, (each) =>
+    stack.services.has(each),
+  )
+  addMigration(source, name, true, (job) => {
+    dropPath(job, 'command')
+    setKey(
+      job.node,
+      keepsEntrypoint(source, id) ? 'command' : 'entrypoint',
+      list(words.map((word) => quoted(escapeDollars(word)))),
+    )
+    orderMigration(job, source)
+  })
+}
+
+/** A step waits for everything that its service waits for, which includes the earlier steps. */
+function addStep(source: RuleContext, step: RuleContext): void {
+  addMigration(source, step.service ?? '', !hasKey(step.node, 'image'), (job) => {
+    applyStep(job, step)
+    const needs = formatStartOrder(readAfterLabel(source.node))
+    if (needs !== '') setAssignment(ensureMap(job.node, 'deploy'), 'labels', AFTER_LABEL, needs)
+    addNeed(source, job)
+  })
+}
+
+function addMigration(
+  source: RuleContext,
+  name: string,
+  sharesImage: boolean,
+  complete: (job: RuleContext) => void,
+): void {
   const { stack } = source
   const [key, node] = [source.service ?? '', source.node.clone()]
   if (!isMap(node)) return
-  const name = uniqueName(stack.root, 'services', `${key}-before`, (each) => stack.services.has(each))
   const job = createRuleContext(stack, { path: `services.${name}`, service: name, node })
   for (const path of SERVER_KEYS) dropPath(job, ...path.split('.'))
   for (const network of networksOf(node)) dropPath(job, 'networks', network, 'aliases')
   // These labels make the command run again if only a mounted folder's code has changed.
   for (const [label, value] of toAssignments(plainOf(valueOf(source.node, 'labels'))))
     if (label.startsWith(FILES_LABEL_PREFIX)) setAssignment(node, 'labels', label, value ?? '')
-  setKey(
-    node,
-    keepsEntrypoint(source, id) ? 'command' : 'entrypoint',
-    list(words.map((word) => quoted(escapeDollars(word)))),
-  )
   setKey(ensureMap(node, 'deploy'), 'endpoint_mode', quoted('dnsrr'))
   setAssignment(ensureMap(node, 'deploy'), 'labels', BEFORE_LABEL, key)
   adaptMigration(job)
   stack.services.set(name, job)
   stack.runOnce.add(name)
-  orderMigration(job, source)
+  complete(job)
 
   setKey(ensureMap(stack.root, 'services'), name, node)
   const [build, { sources }] = [stack.builds.get(key), stack.mountRecord]
-  if (build) stack.builds.set(name, build)
+  if (build && sharesImage) stack.builds.set(name, build)
   if (sources[key]) sources[name] = sources[key]
 }
 
@@ -158,12 +195,6 @@ function orderMigration(job: RuleContext, source: RuleContext): void {
         !runOnce.has(nameOf(each)) &&
         !runsDatabaseServer(each)),
   )
-  const listNeeds = (start: RuleContext): Set<RuleContext> => {
-    const found = new Set([start])
-    for (const { node } of found)
-      for (const { service } of readAfterLabel(node)) found.add(services.get(service) ?? start)
-    return found
-  }
   const needed = new Set([
     ...all.filter(runsDatabaseServer),
     ...released.flatMap((each) => [...listNeeds(each)]),
@@ -171,11 +202,20 @@ function orderMigration(job: RuleContext, source: RuleContext): void {
   for (const each of needed) if (!released.some((other) => listNeeds(each).has(other))) addNeed(job, each)
   for (const each of released) {
     addNeed(each, job)
-    // nginx exits while its upstream does not exist.
-    for (const proxy of all)
-      if (upstreams[nameOf(each)]?.cachedBy.includes(nameOf(proxy)) && !listNeeds(each).has(proxy))
-        addNeed(proxy, each)
+    for (const proxy of upstreams[nameOf(each)]?.cachedBy ?? []) orderProxy(services.get(proxy), each)
   }
+}
+
+/** nginx exits while its upstream's name does not resolve, and Swarm publishes a name only for a healthy task. */
+function orderProxy(proxy: RuleContext | undefined, server: RuleContext | undefined): void {
+  if (proxy && server && !listNeeds(server).has(proxy)) addNeed(proxy, server)
+}
+
+function listNeeds(start: RuleContext): Set<RuleContext> {
+  const found = new Set([start])
+  for (const { node } of found)
+    for (const { service } of readAfterLabel(node)) found.add(start.stack.services.get(service) ?? start)
+  return found
 }
 
 /** Swarm counts a task as started only once it is healthy. */

@@ -1,10 +1,11 @@
 // Refuses a service that would not work as written, unless the user leaves it out or accepts the loss.
 import { joinNames } from '../../../../../shared/text/strings.ts'
-import { mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNodes.ts'
+import { hasKey, mapIn, pairOf, plainOf } from '../../../../../shared/yaml/yamlNodes.ts'
 import { isRepositoryUrl } from '../../resolve/relativePaths.ts'
 import { dropPath, expandVariables, type RuleContext } from '../ruleContext.ts'
 import { buildSectionOf } from './build.ts'
 import { networksOf, warnIfAddressUsed } from './networking.ts'
+import { listUnsupportedStepKeys } from './preStart.ts'
 
 const ANY = /./
 const OTHER_CONTAINER = /^(service|container):/
@@ -92,17 +93,19 @@ export function adaptUnrunnable(context: RuleContext): boolean {
   return way === 'omit'
 }
 
-/** Version 0.3 refused build secrets. A service that the user left out for that reason must not start unasked. */
+/** Earlier versions refused build secrets and `pre_start`. A service that the user left out for that reason must not start unasked. */
 function staysOmitted(context: RuleContext): boolean {
   const id = `services.${context.service}`
   const secrets = buildSectionOf(context)?.['secrets']
-  if (context.stack.choices[id] === undefined || !Array.isArray(secrets) || secrets.length === 0) return false
+  const hasSecrets = Array.isArray(secrets) && secrets.length > 0
+  if (context.stack.choices[id] === undefined || !(hasSecrets || hasKey(context.node, 'pre_start')))
+    return false
   const { way } = context.propose({
     id,
-    key: 'build',
+    key: hasSecrets ? 'build' : 'pre_start',
     effect: 'asked',
     title: (choice) => `${context.service} is ${choice.way === 'omit' ? 'left out' : 'deployed'}`,
-    reason: 'Its build secrets are supported now.',
+    reason: `Its ${hasSecrets ? 'build secrets' : 'pre_start steps'} are supported now.`,
     switchable: false,
     textFor: [],
     ways: [
@@ -134,6 +137,11 @@ function findRequirements(context: RuleContext) {
       const value = plainOf(pair.value)
       const text =
         typeof value === 'string' ? expandVariables(context, value) : Object.keys(value ?? {}).join()
+      if (pattern === 'pre_start') {
+        const keys = context.stack.conversion ? [] : [...new Set(listUnsupportedStepKeys(context))]
+        const label = `“pre_start” with ${joinNames(keys.map((key) => `“${key}”`))}`
+        return keys.length === 0 ? [] : [{ path, text, label, at: pair.key }]
+      }
       if (!unsupported.test(text)) {
         if (unsupported !== OTHER_CONTAINER) dropPath(context, ...path)
         return []
