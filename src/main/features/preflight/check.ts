@@ -9,7 +9,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ProjectService, ProposedService } from '../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { MountedTask, PublishedPort } from '../services/index.ts'
+import type { HostFolderPlan, MountedTask, PublishedPort } from '../services/index.ts'
 import type { Assessment, AssessmentDeps } from './assessDataLocation.ts'
 
 /** A running container that has published a port on its node. */
@@ -47,6 +47,8 @@ export interface PreflightContext
   readonly otherPorts?: readonly PublishedPort[]
   /** Set if the caller has read the nodes' containers already. */
   readonly portHolders?: PortHolders
+  /** Set if the caller has read the host paths already. The preflight then reports all of these findings. */
+  readonly hostPaths?: HostFolderPlan['findings'] | undefined
   /** The networks that the change creates. */
   readonly newNetworks?: readonly AddressPool[]
   /** A Compose project that is taken down before the change. */

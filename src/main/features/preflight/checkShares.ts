@@ -14,18 +14,19 @@ import {
   staysInPlace,
   warning,
   type Check,
-  type Facts,
   type PreflightProblem,
 } from './check.ts'
 import { eligibleNodes, mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
 import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { isImageConstraint } from '../../../shared/swarm/imageConstraint.ts'
 
-const startsAgain = ({ before, after }: ProposedService): boolean =>
+type ShareUser = Pick<ProposedService, 'name' | 'before' | 'after' | 'replacedVolumes'>
+
+const startsAgain = ({ before, after }: ShareUser): boolean =>
   before !== null && isStoppedSpec(before) && !isStoppedSpec(after)
 
 /** Returns the writable shares for which the change could bring a second location into use. */
-function listCandidates(service: ProposedService, { nodes, managesData }: Facts) {
+export function listMovingShares(service: ShareUser, nodes: readonly SwarmNode[], managesData = false) {
   const { before, after, replacedVolumes = [] } = service
   const mounts = mountsOf(after).filter(
     ({ ReadOnly, Source }) => !ReadOnly && !replacedVolumes.includes(Source),
@@ -34,7 +35,7 @@ function listCandidates(service: ProposedService, { nodes, managesData }: Facts)
   if (locations.size === 0 || before === after) return []
   const allowedBy = (spec: ServiceSpec): SwarmNode[] => {
     const summary = summarizeSpec(spec)
-    return [...nodes.values()].filter((node) => mayRunWhenStarted(summary, node))
+    return nodes.filter((node) => mayRunWhenStarted(summary, node))
   }
   const oldNodes = before === null ? [] : allowedBy(before)
   const allNodes = [...new Set([...oldNodes, ...allowedBy(after)])]
@@ -49,7 +50,9 @@ function listCandidates(service: ProposedService, { nodes, managesData }: Facts)
 
 /** A node that has a volume ignores the options in the spec, and any other node follows them. */
 export const checkShareLocation: Check = async (services, facts) => {
-  const candidates = services.flatMap((service) => listCandidates(service, facts))
+  const candidates = services.flatMap((service) =>
+    listMovingShares(service, [...facts.nodes.values()], facts.managesData),
+  )
   if (candidates.length === 0) return []
   const found = await facts.readVolumes(
     candidates.map(({ volume }) => volume),

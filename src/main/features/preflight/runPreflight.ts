@@ -48,6 +48,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     projectServices: [],
     leftOutMounts: undefined,
     assessments: [],
+    hostPaths: undefined,
     isPreview: false,
   })
   const known = new Set(baseline.map(keyOf))

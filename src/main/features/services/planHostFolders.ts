@@ -39,10 +39,12 @@ export interface HostFolderContext extends Pick<ActionTools, 'nodeHost'> {
   readonly existing?: readonly string[]
 }
 
+type PathFinding = PlanFinding & { readonly hostPath: string }
+
 export interface HostFolderPlan {
   /** A parent comes before its subfolders, so that each gets its own owner. */
   readonly folders: NewHostFolder[]
-  readonly findings: PlanFinding[]
+  readonly findings: PathFinding[]
 }
 
 interface HostMount {
@@ -136,11 +138,11 @@ async function planMount(
   mount: HostMount,
   read: ReadPath,
   context: HostFolderContext,
-): Promise<Array<NewHostFolder | PlanFinding>> {
+): Promise<Array<NewHostFolder | PathFinding>> {
   const { service, path, target, readOnly, nodes } = mount
   const { name, before, after } = service
   const { state, mayCreate } = context
-  const finding = { item: name, place: null, severity: 'warning' } as const
+  const finding = { item: name, hostPath: path, place: null, severity: 'warning' } as const
   if (!isHostPath(path))
     return [
       {
@@ -198,7 +200,7 @@ async function planMount(
     ]
   }
   const { node } = first
-  const report = (hint: string): PlanFinding[] => [
+  const report = (hint: string): PathFinding[] => [
     {
       ...finding,
       code: missing.length === nodes.length ? 'plan.hostPathMissing' : 'plan.hostPathOnSomeNodes',

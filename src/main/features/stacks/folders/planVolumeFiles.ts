@@ -297,6 +297,9 @@ function planFirstFill(volume: FolderVolume): Fill {
   const [untracked] = listing.untracked
   // A folder for data usually starts empty.
   const isForData = volume.mounts.some(({ isReadOnly, service }) => !isReadOnly && !runsOnce(service.spec))
+  // The volume of a running service gets the files of its containers, which the preflight reports.
+  const isEmpty =
+    !hasContent && !(volume.isProject && isForData && volume.mounts.some(({ service }) => service.live))
   const missingFiles: FolderProblem = {
     severity: volume.isProject && isForData ? 'note' : 'warning',
     code: 'plan.volumeEmpty',
@@ -311,7 +314,7 @@ function planFirstFill(volume: FolderVolume): Fill {
     files,
     nodes,
     labels,
-    problem: untracked || !hasContent ? missingFiles : undefined,
+    problem: untracked || isEmpty ? missingFiles : undefined,
     unfilled: hasContent ? listUnreachable(volume) : [],
   }
 }

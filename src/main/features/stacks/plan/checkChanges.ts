@@ -32,7 +32,7 @@ export async function checkChanges(
   const context = { ...deps, state: observed.state }
   const proposal = proposeDeploy(services, items, removed)
   const projectServices = listProjectServices(changes, proposal, options, observed.liveRevisions)
-  const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {
+  const { folders, findings: hostPaths } = await planHostFolders(proposal.services ?? [], {
     ...context,
     // A relative path names a folder on this computer. An empty folder on the node would hide that mistake.
     mayCreate:
@@ -45,7 +45,6 @@ export async function checkChanges(
   const checked = {
     ...proposal,
     projectServices,
-    mayCreateFolders: folders.length > 0,
     skipsFiles: options.skipsFiles === true,
   }
   const preflight = await runPreflight(checked, {
@@ -54,6 +53,7 @@ export async function checkChanges(
     isUnattended: false,
     isPreview: options.isUnattended !== true,
     isRevert: options.rollbackTarget !== undefined,
+    hostPaths,
     portHolders: observed.inspection.holders,
     readVolumes: async () => observed.inspection.volumes,
     lookUpImage: async (image) =>
@@ -66,12 +66,6 @@ export async function checkChanges(
       ...services.flatMap(({ name, spec, live }) => getAssignedPorts(name, spec, live?.endpointPorts)),
     ],
   })
-  const isReported = ({ code, item, message, edit }: PlanFinding): boolean =>
-    preflight.problems.some(
-      (each) =>
-        each.message === message ||
-        (each.code === code && each.item === item && code === 'plan.storageNode' && !edit),
-    )
   return {
     ...listRisks(preflight.problems),
     folders,
@@ -85,7 +79,7 @@ export async function checkChanges(
     findings: [
       ...listFindings(changes, observed, preflight, options),
       ...(options.rollbackTarget ? [] : findLostEdits(items, observed.liveRevisions, options)),
-      ...[...options.findings, ...folderFindings].filter((each) => !isReported(each)),
+      ...options.findings,
       ...describeUpdates(services, { ...observed, images: changes.images }),
       ...checks.findOrphanedServices(keptOrphans, options.prune),
     ],
@@ -143,14 +137,9 @@ function listFindings(
     ...observed.findings.held,
     ...observed.findings.passwords,
     ...checks.findCronjobLabels(services, state).map(markUnrelated),
-    ...findings.volumes
-      .map(markUnrelated)
-      .filter(({ relocate }) => !relocate || !problems.some((each) => each.relocate?.name === relocate.name)),
+    ...findings.volumes.map(markUnrelated),
     ...findings.movedTags,
-    ...findings.volumeFiles.filter(
-      ({ severity, item }) =>
-        severity !== 'note' || !problems.some(({ copy }) => copy?.mount.Source === item),
-    ),
+    ...findings.volumeFiles,
     ...checks.findOlderObjects(items, live, stack),
     // If the files already have the manual changes, the deploy reverts nothing.
     ...checks

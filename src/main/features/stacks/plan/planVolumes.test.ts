@@ -7,6 +7,7 @@ import type { LiveService } from '../model/readLiveSwarm.ts'
 import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
 import type { StandaloneVolume } from '../model/inspectNodes.ts'
 import { sampleTask } from '../../../../testing/state/samples.ts'
+import { stub } from '../../../../testing/stub.ts'
 import { planVolumes, type VolumePlanContext } from './planVolumes.ts'
 
 const node = (hostname: string): SwarmNode => ({
@@ -233,9 +234,13 @@ describe('a volume declared in the files', () => {
       DriverConfig: { Name: 'local', Options: { type: 'nfs', device: ':/new' } },
       Labels: stackLabels,
     }
+    const added = service(spec('shop_media', nfs))
+    const nodeVolumes = volumeOn('shop_media', { driver: 'local', type: 'nfs', device: ':/old' }, 'node10')
+    // The preflight refuses to start a service at a second location.
+    expect(plan({ desired: [added], nodeVolumes }).findings).toEqual([])
     const { items, findings } = plan({
-      desired: [service(spec('shop_media', nfs))],
-      nodeVolumes: volumeOn('shop_media', { driver: 'local', type: 'nfs', device: ':/old' }, 'node10'),
+      desired: [{ ...added, live: stub({ spec: added.spec }) }],
+      nodeVolumes,
     })
     expect(items[0]?.volume).toMatchObject({
       asked: { driver: 'local', type: 'nfs', device: ':/new' },

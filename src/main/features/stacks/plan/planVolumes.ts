@@ -11,6 +11,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import { findCopyDigest } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import { suggestPin } from '../../../../shared/swarm/nodeIdentity.ts'
 import { findEligibleNodes } from '../../services/index.ts'
+import { listMovingShares } from '../../preflight/index.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import type { LiveService } from '../model/readLiveSwarm.ts'
 import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
@@ -196,7 +197,7 @@ function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedV
       volume: { asked: asked === null ? null : { ...asked }, nodes: locations },
     },
     findings: [
-      ...findOptionMismatch(volume, locations),
+      ...findOptionMismatch(volume, locations, users, nodes),
       ...(isCreated && kind === 'local' ? findEarlierVolume(volume, context) : []),
       ...(share === undefined
         ? []
@@ -285,6 +286,8 @@ function describeLocations(
 function findOptionMismatch(
   { name, asked }: DesiredVolume,
   locations: readonly VolumeLocation[],
+  users: VolumePlanContext['desired'],
+  nodes: readonly SwarmNode[],
 ): PlanFinding[] {
   const mismatched = locations.filter(({ state }) => state === 'differs')
   if (mismatched.length === 0) return []
@@ -293,6 +296,11 @@ function findOptionMismatch(
   const hasMoved = mismatched.some(
     ({ options }) => ![null, locationOf(asked ?? {})].includes(locationOf(options)),
   )
+  const moving = users.flatMap(({ spec, live }) =>
+    listMovingShares({ name, before: live?.spec ?? null, after: spec }, nodes),
+  )
+  // The preflight checks a change that would split a share's data.
+  if (hasMoved && moving.some(({ volume }) => volume === name)) return []
   const relocate = hasMoved ? toShareMove(name, asked ?? {}) : undefined
   return [
     {

@@ -115,10 +115,9 @@ it.each<[string, Scenario, string, RegExp?]>([
   ],
   ['several copies', { volume: { n1: {}, n2: {} } }, 'a n2', /^n2 and n1 each have data/],
   [
-    'data on an excluded node',
+    'data on an excluded node, which the preflight reports',
     { services: { a: { ...a, ...where('node.role==manager') } }, volume: { n2: {} } },
     'a n1',
-    /without the existing data on n2/,
   ],
   ['a copy in use before a leftover', { running: { b: a }, volume: { n2: {}, n3: {} } }, 'a n2'],
   [

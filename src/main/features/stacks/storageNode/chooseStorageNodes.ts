@@ -166,8 +166,10 @@ function checkDataOnOtherNodes(
   all: readonly RankedNode[],
 ): PlanFinding[] {
   const { id, hostname } = chosen.node
-  // The preflight checks a running service that leaves its node.
-  if (group.keptOn.length > 0) return []
+  // The preflight checks a running service that leaves its node, and a new one that starts without its volume.
+  const isNew = group.services.every(({ before }) => before === undefined)
+  const hasOnlyVolumes = !group.data.some(({ location }) => isHostPath(location))
+  if (group.keptOn.length > 0 || (isNew && hasOnlyVolumes && !chosen.hasData)) return []
   // If another service uses the data on this node, a second copy that nobody uses is only a leftover.
   const isLeftover = ({ node, copies }: RankedNode): boolean =>
     group.usedOn.includes(id) &&
