@@ -120,6 +120,8 @@ const projectRecord = z.object({
   folders: z.record(z.string(), z.string()).default({}),
   /** The folders whose volumes get no updates until the user makes a choice. */
   undecidedFolders: z.array(z.string()).default([]),
+  /** The digests of the mounts that still lack their executable bits and links. See `ignoreUnsentModes`. */
+  ignoredModes: z.array(z.string()).default([]),
   /** By service and target, the project's paths that have no files, although the revision before sent some. */
   emptied: z.record(z.string(), z.record(z.string(), z.string())).default({}),
   /** The services whose Dockerfile has a `HEALTHCHECK`. */

@@ -8,8 +8,11 @@ import { assert, onTestFinished } from 'vitest'
 import { adaptStack } from '../../main/core/compose/adaptToSwarm/adaptStack.ts'
 import { stackRequests } from '../../main/core/compose/buildDeployRequests.ts'
 import { loadStack } from '../../main/core/compose/loadStack.ts'
+import { createTarStream } from '../../main/core/docker/tar.ts'
 import { findProgram } from '../../main/core/platform/processes.ts'
+import { readRepository } from '../../main/features/stacks/files/readRepository.ts'
 import { readStackFolder } from '../../main/features/stacks/files/readStackFolder.ts'
+import { toTarEntries } from '../../main/features/stacks/folders/folderFiles.ts'
 import type { WithHelper } from '../../main/features/stacks/folders/folderHelper.ts'
 import { planFolders } from '../../main/features/stacks/plan/planFolders.ts'
 import { updateFolder } from '../../main/features/stacks/folders/updateFolder.ts'
@@ -34,9 +37,13 @@ interface DeployOptions {
   readonly fails?: boolean
   readonly afterPlan?: () => void
   readonly mayReadFolder?: boolean
+  readonly isFromGit?: boolean
+  /** If true, it deploys as version 0.5 did, without executable bits and links. */
+  readonly isReleased?: boolean
 }
 
 const { signal } = new AbortController()
+const git = { env: process.env }
 
 export const busybox = findProgram('busybox', { env: process.env })
 
@@ -88,16 +95,20 @@ export function createFolderSwarm(
     fails,
     afterPlan,
     mayReadFolder = true,
+    isFromGit,
+    isReleased,
   }: DeployOptions = {}) {
     const rollbackTarget = revision === undefined ? undefined : history.at(-revision)
     const deployed = history[0]?.document.source
+    const project = isFromGit
+      ? (await readRepository({ url: repository.url, ref: '', path: '' }, git, signal)).source
+      : await readStackFolder(repository.url, signal)
+    if (isReleased) for (const listing of Object.values(project.listings ?? {})) delete listing.modes
     const source: StackSource =
       rollbackTarget?.document.source ??
-      adaptStack(await readStackFolder(repository.url, signal), {
-        stack: 'shop',
-        choices: choices ?? {},
-        deployed,
-      }).source
+      adaptStack(project, { stack: 'shop', choices: choices ?? {}, deployed }).source
+    if (isReleased)
+      for (const each of source.files) each.text = each.text.replace(/(?<=translator: ")\d+/, '4')
     const { file, problems } = loadStack(source)
     assert(file && problems.every(({ severity }) => severity !== 'error'), JSON.stringify(problems))
     const services = stackRequests(file, 'shop', '1.45').services.map(({ name, spec }) => {
@@ -133,7 +144,7 @@ export function createFolderSwarm(
     const plan = await planFolders(
       { volumes, services },
       stub({ nodes, inspection: { volumes: new Map(found), holders: new Map() }, stackServices: live }),
-      stub({ stacks: stub({ git: undefined }), history, withHelper, signal }),
+      stub({ stacks: stub({ git }), history, withHelper, signal }),
       stub({
         stack: 'shop',
         source: stored,
@@ -157,8 +168,8 @@ export function createFolderSwarm(
     for (const { volume, node, files: content } of plan.fills)
       await content.open(signal, async (read) => {
         const folder = createVolume(pathOf(volume.name, node.id), volume.labels)
-        for (const path of content.manifest.keys())
-          writeFiles(folder, { [path]: String(await buffer(read(path))) })
+        const archive = createTarStream(toTarEntries(content.manifest, content.manifest.keys(), read))
+        execFileSync('tar', ['-xp', '-C', folder], { input: await buffer(archive) })
       })
     for (const update of plan.updates) await updateFolder(update, withHelper, signal)
     if (fails) return result

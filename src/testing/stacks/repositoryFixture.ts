@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** A file's text, the target of a symbolic link, or null to delete the file. */
-type Content = string | { readonly link: string } | null
+/** A file's text, that of an executable file, the target of a symbolic link, or null to delete the file. */
+type Content = string | { readonly executable: string } | { readonly link: string } | null
 
 export class TestRepository {
   readonly url: string
@@ -30,6 +30,7 @@ export class TestRepository {
       mkdirSync(dirname(path), { recursive: true })
       rmSync(path, { force: true, recursive: true })
       if (typeof content === 'string') writeFileSync(path, content)
+      else if (content && 'executable' in content) writeFileSync(path, content.executable, { mode: 0o755 })
       else if (content !== null) symlinkSync(content.link, path)
     }
     this.git('add', '--all')

@@ -171,6 +171,14 @@ configs: { settings: { file: ./settings.ini } }`,
     ])
   })
 
+  it('takes executable bits from the index, or else from a program’s header', async () => {
+    const { git, upload } = checkOut({ ...project, 'www/tool': 'tool' }, { 'maps/program': '\x7FELF\x02\0' })
+    git('update-index', '--chmod=+x', 'www/tool')
+    const { listings } = await upload()
+    expect(listings?.['www']?.modes).toEqual([{ path: 'www/tool', isTracked: true }])
+    expect(listings?.['maps']?.modes).toEqual([{ path: 'maps/program', isTracked: false }])
+  })
+
   it('names the way out if it is too large', async () => {
     await expect(checkOut(COMPOSE, many('.venv', 600)).upload()).rejects.toMatchObject({
       message: '601 files would be uploaded, but the limit is 500.',

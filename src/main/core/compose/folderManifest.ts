@@ -1,6 +1,9 @@
 // Identifies one version of a mounted folder by the checksums of its files.
 import { createHash, hash } from 'node:crypto'
-import type { StackFile } from '../../../shared/model/swarm/stack.ts'
+import { posix } from 'node:path'
+import type { MountListing, StackFile } from '../../../shared/model/swarm/stack.ts'
+import { digestFiles } from './adaptToSwarm/generatedNames.ts'
+import { listTrackedFiles, pathInFolder, type MountedFiles } from './mountedFiles.ts'
 
 export const MAX_FOLDER_FILES = 20_000
 export const MAX_FOLDER_BYTES = 1024 ** 3
@@ -12,7 +15,9 @@ export interface FileVersion {
   /** Ignores carriage returns, so that a file is the same with either line ending. */
   readonly textHash: string
   readonly size: number
-  readonly isScript: boolean
+  readonly isExecutable: boolean
+  /** The target of a symbolic link. */
+  readonly link?: string
 }
 
 /** By path in the folder. */
@@ -31,7 +36,17 @@ export function toFileVersion(chunks: Iterable<Buffer>): FileVersion {
     exact.update(chunk)
   }
   const digest = exact.digest('hex')
-  return { hash: digest, textHash: text === exact ? digest : text.digest('hex'), size, isScript }
+  return {
+    hash: digest,
+    textHash: text === exact ? digest : text.digest('hex'),
+    size,
+    isExecutable: isScript,
+  }
+}
+
+export function toLinkVersion(link: string): FileVersion {
+  const checksum = `link${hash('md5', `${link}\n`)}`
+  return { hash: checksum, textHash: checksum, size: 0, isExecutable: false, link }
 }
 
 export const toManifest = (files: readonly StackFile[]): Manifest =>
@@ -42,3 +57,35 @@ export const digestManifest = (manifest: Manifest): string =>
     'sha256',
     JSON.stringify([...manifest].map(([path, file]) => `${path}\0${file.hash}`).toSorted()),
   ).slice(0, 8)
+
+type Which = 'all' | 'tracked'
+
+const listModes = ({ modes = [] }: MountListing, which: Which) =>
+  modes.filter(({ isTracked }) => isTracked || which === 'all')
+
+/** Without executable files and links, this is the digest of the content, as in earlier releases. */
+export function digestMount(mounted: MountedFiles, folder: string, which: Which): string {
+  const content =
+    mounted.listing.digests?.[which] ??
+    (which === 'all'
+      ? digestFiles(mounted.files)
+      : digestManifest(toManifest(listTrackedFiles(mounted, folder))))
+  const modes = listModes(mounted.listing, which).map(({ path, link = '' }) => `${path}\0${link}`)
+  return modes.length === 0
+    ? content
+    : hash('sha256', JSON.stringify([content, modes.toSorted()])).slice(0, 8)
+}
+
+/** Marks the executable files, and replaces the files that were read through a link with that link. */
+export function applyModes(content: Manifest, listing: MountListing, folder: string, which: Which): Manifest {
+  const manifest = new Map(content)
+  for (const { path, link } of listModes(listing, which)) {
+    const name = pathInFolder(path, folder) || posix.basename(folder)
+    const file = manifest.get(name)
+    if (link !== undefined) {
+      if (!file) for (const each of manifest.keys()) if (each.startsWith(`${name}/`)) manifest.delete(each)
+      manifest.set(name, toLinkVersion(link))
+    } else if (file && file.link === undefined) manifest.set(name, { ...file, isExecutable: true })
+  }
+  return manifest
+}

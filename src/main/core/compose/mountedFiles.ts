@@ -17,6 +17,13 @@ export const isAtOrBelow = (path: string, folder: string): boolean =>
 export const pathInFolder = (path: string, folder: string): string =>
   folder === '.' ? path : path.slice(folder.length + 1)
 
+export type MountedFiles = { readonly files: readonly StackFile[]; readonly listing: MountListing }
+
+export const withoutModes = ({ files, listing: { modes: _, ...listing } }: MountedFiles) => ({
+  files,
+  listing,
+})
+
 /**
  * Lists the files at or below `path`, or none if only some were read. If the project's folder is mounted, Compose
  * files and env files are left out, so that their contents are not exposed to the container.
@@ -28,7 +35,7 @@ export function readMountedFiles(
     listings,
   }: Pick<StackSource, 'files' | 'listings'> & { readonly compose: readonly string[] },
   path: string,
-): { readonly files: readonly StackFile[]; readonly listing: MountListing } {
+): MountedFiles {
   const inside = files.filter(
     (file) =>
       isAtOrBelow(file.path, path) &&
@@ -56,7 +63,7 @@ function listFromParent(listings: Record<string, MountListing>, path: string): M
 export const inFolder = (files: readonly StackFile[], folder: string): StackFile[] =>
   files.map((file) => ({ ...file, path: pathInFolder(file.path, folder) || posix.basename(folder) }))
 
-export const listTrackedFiles = ({ files, listing }: ReturnType<typeof readMountedFiles>, folder: string) =>
+export const listTrackedFiles = ({ files, listing }: MountedFiles, folder: string) =>
   inFolder(
     files.filter(({ path }) => listing.tracked.includes(path)),
     folder,

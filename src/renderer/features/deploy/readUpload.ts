@@ -7,10 +7,13 @@ import { readUploadedGit } from './readUploadedGit.ts'
 const TOO_LARGE_HINT =
   'Add unneeded files to .gitignore. For a larger project, use its Git repository or its path on the host, or run swarmdeck up.'
 
+/** As Base64 or as text. */
+const ELF_HEADER = /^(f0VMR|\x7FELF)/
+
 export async function readUpload(client: Pick<Client, 'stacks'>, selection: Selection): Promise<StackSource> {
   const { commit, tracked, isIgnored } = await readUploadedGit(selection)
   const { root, compose } = findComposeFiles(selection.files.map(({ path }) => path))
-  const hasIndex = [...tracked].some((path) => path.startsWith(root))
+  const hasIndex = [...tracked.keys()].some((path) => path.startsWith(root))
   const all = selection.files
     .filter(({ path }) => path.startsWith(root))
     .toSorted((a, b) => a.path.split('/').length - b.path.split('/').length)
@@ -32,6 +35,15 @@ export async function readUpload(client: Pick<Client, 'stacks'>, selection: Sele
     )
     const source = { files: [...files], compose, env: {}, profiles: [], ...code }
     const { needed, listings } = await client.stacks.listUploadNeeds({ source, untracked })
+    // A browser does not report modes, so only the index or a program's header can tell.
+    const executables = files.filter(
+      ({ path, text }) => tracked.get((root + path).normalize()) ?? ELF_HEADER.test(text),
+    )
+    for (const listing of Object.values(listings ?? {}))
+      for (const { path } of executables) {
+        const isTracked = listing.tracked.includes(path)
+        if (isTracked || listing.untracked.includes(path)) (listing.modes ??= []).push({ path, isTracked })
+      }
     if (needed.length === 0) return { ...source, listings }
     for (const path of needed) wanted.add(path)
   }

@@ -20,7 +20,7 @@ export async function readUploadedGit({ files, git = [] }: Selection) {
   // A split index lists only its recent changes.
   const index = git.some(({ path }) => path.startsWith('.git/sharedindex.')) ? undefined : find('index')
   const tracked =
-    index && commit ? readIndex(await index.arrayBuffer(), commit.length / 2) : new Set<string>()
+    index && commit ? readIndex(await index.arrayBuffer(), commit.length / 2) : new Map<string, boolean>()
   return { commit, tracked, isIgnored: (path: string) => rules.ignores(path) }
 }
 
@@ -31,16 +31,19 @@ function toRootRule(line: string, folder: string): string {
   return `${negation}/${folder.replaceAll(/[\\*?[]/g, '\\$&')}${depth}${pattern.replace(/^\//, '')}`
 }
 
-/** Returns the paths in an index of version 2 or 3, or else none. See gitformat-index(5). */
-function readIndex(buffer: ArrayBuffer, hashBytes: number): Set<string> {
-  const [view, bytes, paths] = [new DataView(buffer), new Uint8Array(buffer), new Set<string>()]
+/** By path, whether the file is executable. Empty unless the index has version 2 or 3. See gitformat-index(5). */
+function readIndex(buffer: ArrayBuffer, hashBytes: number): Map<string, boolean> {
+  const [view, bytes, paths] = [new DataView(buffer), new Uint8Array(buffer), new Map<string, boolean>()]
   if (bytes.length < 12 || ![2, 3].includes(view.getUint32(4))) return paths
   for (let count = view.getUint32(8), entry = 12; count > 0; count--) {
     const flags = entry + 40 + hashBytes
     const name = flags + ((bytes[flags] ?? 0) & 0x40 ? 4 : 2)
     const end = bytes.indexOf(0, name)
-    if (end < 0) return new Set()
-    paths.add(new TextDecoder().decode(bytes.subarray(name, end)).normalize())
+    if (end < 0) return new Map()
+    paths.set(
+      new TextDecoder().decode(bytes.subarray(name, end)).normalize(),
+      view.getUint32(entry + 24) === 0o100755,
+    )
     entry += (end - entry + 8) & ~7
   }
   return paths

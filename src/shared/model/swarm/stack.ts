@@ -87,6 +87,13 @@ const mountListing = z.object({
   untracked: z.array(z.string().max(4096)).max(1000),
   /** Symbolic links that are broken or leave the project, and the submodules of a clone. */
   skippedLinks: z.array(z.string().max(4096)).max(1000),
+  /** The executable files, and the links that stay inside the mount. The other fields treat a link as its target. */
+  modes: z
+    .array(
+      z.object({ path: z.string().max(4096), isTracked: z.boolean(), link: z.string().max(4096).optional() }),
+    )
+    .max(120_000)
+    .optional(),
   /** Which of the files are in the source's `files`. */
   read: z.enum(['all', 'tracked', 'none']),
   /** True if a subfolder with tracked files could not be listed. */

@@ -30,6 +30,7 @@ import { dropBuildSecrets } from './service/buildSecrets.ts'
 import { labelBuiltDatabase, readStages } from './service/builtImage.ts'
 import { addDataFolders } from './service/dataFolders.ts'
 import { recordEmptiedMounts } from './service/emptiedMounts.ts'
+import { ignoreUnsentModes } from './service/ignoredModes.ts'
 import { keepFolders } from './service/keptFolders.ts'
 import { moveFolderChoices } from './service/keptMount.ts'
 import { adaptLifecycle, recordOneOffServices } from './service/lifecycle.ts'
@@ -123,9 +124,11 @@ function translate(
   const project = resolveProject(projectFiles, chooseFiles(log, source.compose, options), lookup)
   if (project.root.items.length === 0)
     return { adaptations: [], source, problems: [...project.problems], name: null }
+  const compose = [...new Set([...source.compose, ...project.composeFiles])]
+  const { source: sent, ignoredModes } = ignoreUnsentModes(source, compose, deployed)
   const stack: AdaptContext = {
     ...log,
-    source,
+    source: sent,
     name,
     origin: conversion ? 'conversion' : source.git ? 'git' : source.origin ? 'folder' : 'files',
     isLocal: options.isLocal ?? false,
@@ -140,7 +143,7 @@ function translate(
     problems: [...project.problems, ...(options.problems ?? [])],
     files,
     root: project.root,
-    compose: [...new Set([...source.compose, ...project.composeFiles])],
+    compose,
     services: new Map(),
     runOnce: new Set(),
     builds: new Map(),
@@ -149,7 +152,7 @@ function translate(
     targets: new Map(),
     listensOn: {},
     upstreams: {},
-    mountRecord: { leftOut: {}, sources: {}, folders: {}, undecidedFolders: [], emptied: {} },
+    mountRecord: { leftOut: {}, sources: {}, folders: {}, undecidedFolders: [], emptied: {}, ignoredModes },
     unread: new Map(),
     mounted: new Map(),
   }
@@ -169,7 +172,7 @@ function translate(
   const projectName = findProjectName(projectFiles, source.compose, own.lookup)
   const text = formatProject(first, stack.root)
   files.set(first.path, { path: first.path, text, encoding: 'utf8' })
-  const translated = { ...source, files: [...files.values()], compose: [first.path] }
+  const translated = { ...sent, files: [...files.values()], compose: [first.path] }
   return { adaptations, problems, name: projectName, unread, variables: [...referenced], source: translated }
 }
 

@@ -121,7 +121,7 @@ export interface AdaptContext
   /** The fields of the project's record that describe its mounts. */
   readonly mountRecord: Pick<
     ProjectRecord,
-    'leftOut' | 'sources' | 'folders' | 'undecidedFolders' | 'emptied'
+    'leftOut' | 'sources' | 'folders' | 'undecidedFolders' | 'emptied' | 'ignoredModes'
   >
   /** The folders whose files are needed but were not read. */
   readonly unread: Map<string, 'all' | 'tracked'>

@@ -49,6 +49,13 @@ describe('comparing a branch with the deployed commit', { tags: 'posix' }, () =>
     expect(await waiting(git)).toEqual([])
   })
 
+  it('finds a change of only a mounted file’s mode', async () => {
+    repository.commit('Add a tool', { 'stacks/shop/html/tool': 'tool' })
+    const { git } = await read()
+    repository.commit('Make it executable', { 'stacks/shop/html/tool': { executable: 'tool' } })
+    expect(await waiting(git)).toEqual(['Make it executable'])
+  })
+
   it.each([
     ['a link that points elsewhere', { current: { link: 'green' } }],
     ['a new file in a mounted folder', { 'stacks/shop/html/index.html': 'Hello' }],

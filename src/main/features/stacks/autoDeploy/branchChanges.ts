@@ -5,6 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { RepositoryCommit } from '../../../../shared/model/apps/app.ts'
 import { lastReadFromGit, type GitOrigin } from '../../../../shared/model/swarm/stack.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { digestMount } from '../../../core/compose/folderManifest.ts'
 import { listCommitsSince, getLatestCommit, listRecentCommits } from '../../../core/git/queryGit.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { readEarlierCommit, readRepository, type RepositoryStack } from '../files/readRepository.ts'
@@ -120,8 +121,12 @@ export class BranchChanges {
     )
     // The stack file names a large folder's digest only if a deploy sends that folder.
     const text = source.files.find(({ path }) => path === source.compose[0])?.text ?? ''
-    const folders = Object.entries(source.listings ?? {}).flatMap(([folder, { digests = {} }]) =>
-      Object.values(digests).flatMap((digest) => (text.includes(digest) ? { folder, digest } : [])),
+    const folders = Object.entries(source.listings ?? {}).flatMap(([folder, listing]) =>
+      (['all', 'tracked'] as const)
+        .flatMap((which) =>
+          listing.digests?.[which] ? digestMount({ files: [], listing }, folder, which) : [],
+        )
+        .flatMap((digest) => (text.includes(digest) ? { folder, digest } : [])),
     )
     return {
       ...stack,
@@ -159,7 +164,10 @@ function digestFiles(stack: ComparedStack | null): string | null {
   if (stack === null) return null
   const { compose, files } = stack.source
   const sorted = files.toSorted((a, b) => (a.path < b.path ? -1 : 1))
+  const modes = Object.values(stack.source.listings ?? {})
+    .flatMap((each) => (each.read === 'none' ? [] : (each.modes ?? [])))
+    .map((each) => JSON.stringify(each))
   return createHash('sha256')
-    .update(JSON.stringify([compose, sorted, stack.inputs]))
+    .update(JSON.stringify([compose, sorted, modes.toSorted(), stack.inputs]))
     .digest('hex')
 }

@@ -1,9 +1,11 @@
 // Lists the files of a mounted folder without reading them, and asks Git which of them it tracks.
-import { readdir, stat } from 'node:fs/promises'
+import { readdir, readlink, stat } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
+import type { MountListing } from '../../../../shared/model/swarm/stack.ts'
 import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
+import { isAbsoluteLocalPath, toPosixPath } from '../../../../shared/text/localPath.ts'
 import { MAX_FOLDER_FILES } from '../../../core/compose/folderManifest.ts'
-import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
+import { NO_GIT_INDEX, readGitIndex, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
 import { createGitRunner } from '../../../core/git/runGit.ts'
 import { isInsideFolder } from '../../../core/platform/paths.ts'
 
@@ -15,6 +17,8 @@ export interface MountContents {
   readonly tracked: MountedFile[]
   readonly untracked: MountedFile[]
   readonly skippedLinks: MountedFile[]
+  /** With their paths in the mount. */
+  modes: NonNullable<MountListing['modes']>
   /** False if a subfolder is unreadable, or if there are too many files to list. */
   isComplete: boolean
   /** Like `isComplete`, for the tracked files. */
@@ -37,13 +41,18 @@ export function createMountLister(
   signal: AbortSignal,
 ): ListMount {
   let trackedPaths: Promise<ReadonlySet<string> | null> | undefined
+  let checkoutIndex: Promise<GitIndex> | undefined
   return async (mounted, which) => {
     // A fresh clone has only tracked files.
     const tracked = index === NO_GIT_INDEX ? await (trackedPaths ??= listTrackedPaths(folder, signal)) : null
+    const { executables, textLinks } = tracked
+      ? await (checkoutIndex ??= readModeIndex(folder, signal))
+      : index
     const contents: MountContents = {
       tracked: [],
       untracked: [],
       skippedLinks: [],
+      modes: [],
       isComplete: true,
       hasAllTracked: true,
     }
@@ -64,6 +73,11 @@ export function createMountLister(
         markIncomplete(group)
         continue
       }
+      const mode = { path: name, isTracked: group === 'tracked' }
+      const link =
+        textLinks.get(path) ?? (type.isLink ? toPosixPath(await readlink(path), process.platform) : undefined)
+      if (link !== undefined && path === join(mounted, name) && staysInside(name, link))
+        contents.modes.push({ ...mode, link })
       const realPath = type.isLink ? await resolveLinks(path, index) : path
       const isAllowed = (target: string) =>
         isInsideFolder(root, target) && [folder, mounted].some((each) => isInsideFolder(each, target))
@@ -72,7 +86,10 @@ export function createMountLister(
         continue
       }
       const target = type.isLink ? await stat(realPath) : null
-      if (target?.isFile() ?? type.isFile) contents[group].push({ name, realPath })
+      if (target?.isFile() ?? type.isFile) {
+        contents[group].push({ name, realPath })
+        if (executables?.has(realPath) ?? (await hasExecutableBit(realPath))) contents.modes.push(mode)
+      }
       if (!(target?.isDirectory() ?? type.isFolder)) continue
       const entries = await readdir(realPath, { withFileTypes: true }).catch(() => null)
       if (entries === null) markIncomplete(group)
@@ -94,15 +111,29 @@ export function createMountLister(
   }
 }
 
-/** Returns the absolute paths of the tracked files and their folders, or null if Git tracks nothing in `folder`. */
-async function listTrackedPaths(folder: string, signal: AbortSignal): Promise<Set<string> | null> {
-  // With sudo, the repository belongs to another user. Listing its files runs none of its programs.
-  const args = ['-c', 'safe.directory=*', 'ls-files', '-z', '--recurse-submodules', ':/']
-  const output = await createGitRunner(
+const staysInside = (name: string, link: string): boolean =>
+  !isAbsoluteLocalPath(link) && !/^\.\.(\/|$)/.test(posix.join(name, '..', link))
+
+const hasExecutableBit = async (path: string): Promise<boolean> =>
+  (((await stat(path).catch(() => null))?.mode ?? 0) & 0o100) !== 0
+
+/** With sudo, the repository belongs to another user. Listing its files runs none of its programs. */
+const readGit = (folder: string, args: readonly string[], signal: AbortSignal): Promise<string> =>
+  createGitRunner(
     folder,
     { env: process.env },
     signal,
-  )(args, { fullOutput: true }).catch(() => '')
+  )(['-c', 'safe.directory=*', ...args], { fullOutput: true }).catch(() => '')
+
+/** Like Git, it uses the index only if the file system has no modes, as on Windows. */
+const readModeIndex = async (folder: string, signal: AbortSignal): Promise<GitIndex> =>
+  (await readGit(folder, ['config', '--bool', 'core.fileMode'], signal)).trim() === 'false'
+    ? readGitIndex(folder, (args) => readGit(folder, [...args, ':/'], signal))
+    : NO_GIT_INDEX
+
+/** Returns the absolute paths of the tracked files and their folders, or null if Git tracks nothing in `folder`. */
+async function listTrackedPaths(folder: string, signal: AbortSignal): Promise<Set<string> | null> {
+  const output = await readGit(folder, ['ls-files', '-z', '--recurse-submodules', ':/'], signal)
   const paths = new Set<string>()
   for (const name of output.split('\0').filter((each) => each !== ''))
     for (let path = resolve(folder, name).normalize(); !paths.has(path); path = resolve(path, '..'))

@@ -42,7 +42,7 @@ export class StackFileReader {
 
   contents(): Pick<StackSource, 'files' | 'listings'> {
     const listings = [...this.#mounts].map(
-      ([path, { tracked, untracked, skippedLinks, read, digests, hasAllTracked }]) => {
+      ([path, { tracked, untracked, skippedLinks, modes, read, digests, hasAllTracked }]) => {
         const toPaths = (files: readonly { readonly name: string }[]) =>
           files.slice(0, MAX_LISTED_FILES).map(({ name }) => posix.join(path, name))
         const listing = {
@@ -50,6 +50,7 @@ export class StackFileReader {
           untracked: toPaths(untracked),
           skippedLinks: toPaths(skippedLinks),
           read,
+          ...(modes[0] && { modes: modes.map((each) => ({ ...each, path: posix.join(path, each.path) })) }),
           ...(digests && { digests }),
           ...(!hasAllTracked && { isPartial: true }),
         }
@@ -121,11 +122,14 @@ export class StackFileReader {
   async #hashMount(path: string, which: 'all' | 'tracked'): Promise<void> {
     const mount = this.#mounts.get(path)
     if (mount === undefined || ['all', which].includes(mount.read) || mount.digests?.[which]) return
-    const { tracked, untracked, isComplete } = await this.#listMount(mount.realPath, which)
+    const { tracked, untracked, modes, isComplete } = await this.#listMount(mount.realPath, which)
     const files = [...tracked, ...untracked]
     if (!isComplete || files.length === 0 || files[0]?.name === '') return
     const digest = await hashFolder(files, this.#signal)
-    if (digest !== undefined) mount.digests = { ...mount.digests, [which]: digest }
+    if (digest === undefined) return
+    // The first listing stops early.
+    if (mount.digests?.all === undefined) mount.modes = modes
+    mount.digests = { ...mount.digests, [which]: digest }
   }
 
   /** Reads all of the files or none, so that an incomplete folder is never deployed. */

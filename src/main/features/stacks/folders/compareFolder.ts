@@ -17,10 +17,10 @@ export interface FolderRules {
   readonly choiceFor: (path: string) => FileChoices[string] | undefined
 }
 
-/** By path, a file's `textHash`, or one of `NOT_A_FILE`. A missing path has no entry. */
+/** By path, a `textHash`, `folder` with the number of its files, `belowFile` or `special`. A missing path has no entry. */
 export type FoundFiles = ReadonlyMap<string, string>
 
-const NOT_A_FILE = new Set(['link', 'folder', 'belowFile'])
+const NOT_A_FILE = /^(link|folder|belowFile|special)/
 
 /** `replaced` are the app's files among `write` and `remove`. A link, folder or file is in the way of `blocked`. */
 export type FolderChanges = Record<'write' | 'remove' | 'replaced' | 'conflicts' | 'blocked', string[]>
@@ -33,7 +33,9 @@ export function listCandidates({ next, applied, kept }: FolderVersions, rules: F
       !rules.isSkipped(path) &&
       (applied === null ||
         rules.choiceFor(path) === 'replace' ||
-        others.some((each) => each.get(path)?.hash !== next.get(path)?.hash)),
+        others.some((each) =>
+          (['hash', 'isExecutable'] as const).some((key) => each.get(path)?.[key] !== next.get(path)?.[key]),
+        )),
   )
 }
 
@@ -55,13 +57,16 @@ export function compareFolder(
     const [wanted, state, choice] = [next.get(path), found.get(path), rules.choiceFor(path)]
     const differs = (version: Manifest) => version.get(path)?.hash !== wanted?.hash
     const isInVolume = (version: Manifest) => has(version, path)
-    // The project did not change the file.
-    if (applied && !bases.some(differs) && !(choice === 'replace' && wanted)) return 'stay'
-    // The volume has the new version, unless the project changed only the line endings.
-    if (isInVolume(next)) return bases.filter(differs).some(isInVolume) ? 'apply' : 'stay'
-    if (NOT_A_FILE.has(state ?? '')) return wanted && choice !== 'keep' ? 'blocked' : 'stay'
+    const hasOtherMode = bases.some((each) => each.get(path)?.isExecutable !== wanted?.isExecutable)
+    // The project did not change the file, or only its executable bit.
+    if (applied && !bases.some(differs) && !(choice === 'replace' && wanted))
+      return hasOtherMode && isInVolume(next) ? 'apply' : 'stay'
+    // The volume has the new version, unless the project changed only the line endings or the executable bit.
+    if (isInVolume(next))
+      return bases.filter(differs).some(isInVolume) || (wanted && hasOtherMode) ? 'apply' : 'stay'
     // The volume has a kept revision's version.
     if (bases.some(isInVolume) || (state === undefined ? !applied : kept.some(isInVolume))) return 'apply'
+    if (NOT_A_FILE.test(state ?? '')) return wanted && choice !== 'keep' ? 'blocked' : 'stay'
     // The app changed or deleted the file.
     if (choice !== undefined) return choice === 'replace' ? 'replace' : 'stay'
     // Several versions can match a restored volume, and an older one must not reopen a settled conflict.
@@ -71,9 +76,10 @@ export function compareFolder(
   const decided = Object.groupBy(listCandidates(versions, rules), decide)
   const { apply = [], replace = [], conflict = [], blocked = [] } = decided
   const remove = [...apply, ...replace].filter((path) => !next.has(path))
-  // The project can turn a file into a folder, or a folder into a file.
+  // The project can turn a file into a folder, or a folder into a file, unless the app has files in that folder.
   const isFreed = (path: string) =>
-    found.get(path) !== 'link' && remove.some((each) => isAtOrBelow(each, path) || isAtOrBelow(path, each))
+    remove.some((each) => isAtOrBelow(path, each)) ||
+    found.get(path) === `folder${remove.filter((each) => isAtOrBelow(each, path)).length}`
   return {
     write: [...apply, ...replace, ...blocked.filter(isFreed)].filter((path) => next.has(path)),
     remove,

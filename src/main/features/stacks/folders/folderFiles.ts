@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, parse, resolve } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { toManifest, type Manifest } from '../../../core/compose/folderManifest.ts'
+import type { MountListing, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { applyModes, toManifest, type Manifest } from '../../../core/compose/folderManifest.ts'
 import type { TarEntry } from '../../../core/docker/tar.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
@@ -51,6 +51,16 @@ export function fromStackFiles(files: readonly StackFile[]): FolderFiles {
   return { manifest: toManifest(files), open: (_, work) => work(read) }
 }
 
+export const withModes = (
+  files: FolderFiles,
+  listing: MountListing,
+  folder: string,
+  which: 'all' | 'tracked',
+): FolderFiles => ({
+  ...files,
+  manifest: applyModes(files.manifest, listing, folder, which),
+})
+
 export const withoutFiles = (files: FolderFiles, isLeftOut: (path: string) => boolean): FolderFiles => ({
   ...files,
   manifest: new Map([...files.manifest].filter(([path]) => !isLeftOut(path))),
@@ -58,8 +68,13 @@ export const withoutFiles = (files: FolderFiles, isLeftOut: (path: string) => bo
 
 export const toTarEntries = (manifest: Manifest, paths: Iterable<string>, read: Read): TarEntry[] =>
   [...paths].map((path) => {
-    const { size = 0, isScript } = manifest.get(path) ?? {}
-    return { path, mode: isScript ? 0o755 : 0o644, content: { kind: 'file', size, read: () => read(path) } }
+    const { size = 0, isExecutable, link } = manifest.get(path) ?? {}
+    if (link !== undefined) return { path, mode: 0o777, content: { kind: 'link', target: link } }
+    return {
+      path,
+      mode: isExecutable ? 0o755 : 0o644,
+      content: { kind: 'file', size, read: () => read(path) },
+    }
   })
 
 /** Returns undefined unless the folder was too large for the stack's files. Throws if it has changed since. */

@@ -8,12 +8,13 @@ import { quoteBytes, runScript, type VolumeShell } from '../../storage/index.ts'
 import type { FolderChanges, FoundFiles } from './compareFolder.ts'
 
 /** The programs that the scripts need, besides those of every helper. */
-export const PROGRAMS = ['cat', 'cp', 'id', 'ls', 'mv', 'rmdir', 'tr', 'xargs']
+export const PROGRAMS = ['cat', 'cp', 'id', 'ls', 'mv', 'rmdir', 'tr', 'wc', 'xargs']
 /** GNU tar would treat a backslash in a name as an escape. BusyBox tar cannot read the names from a file. */
 const PACK = 'TAR_OPTIONS=--no-unquote tar -cf - --no-recursion'
 const MAX_MANIFEST_BYTES = 64 * 1024 ** 2
 
-const quote = (path: string): string => quoteBytes(Buffer.from(`./${path}`).toString('latin1'))
+const quoteText = (text: string): string => quoteBytes(Buffer.from(text).toString('latin1'))
+const quote = (path: string): string => quoteText(`./${path}`)
 /** `printf` is built into the shell, so it has no limit on its arguments. */
 const printPaths = (paths: readonly string[]): string => `printf '%s\\0' ${paths.map(quote).join(' ')}`
 
@@ -24,18 +25,20 @@ const manifestSchema = z.array(
     z.string(),
     z.number(),
     z.boolean(),
+    z.string().optional(),
   ]),
 )
 
 export const encodeManifest = (manifest: Manifest): Buffer =>
   gzipSync(
     JSON.stringify(
-      [...manifest].map(([path, { hash, textHash, size, isScript }]) => [
+      [...manifest].map(([path, { hash, textHash, size, isExecutable, link }]) => [
         path,
         hash,
         textHash === hash ? '' : textHash,
         size,
-        isScript,
+        isExecutable,
+        ...(link === undefined ? [] : [link]),
       ]),
     ),
   )
@@ -46,9 +49,9 @@ function decodeManifest(bytes: Buffer): Manifest | undefined {
     return new Map(
       manifestSchema
         .parse(JSON.parse(text))
-        .map(([path, hash, textHash, size, isScript]) => [
+        .map(([path, hash, textHash, size, isExecutable, link]) => [
           path,
-          { hash, textHash: textHash || hash, size, isScript },
+          { hash, textHash: textHash || hash, size, isExecutable, ...(link && { link }) },
         ]),
     )
   } catch {
@@ -78,17 +81,16 @@ done`
 
 /** Follows no link. A folder that cannot be entered is an error, because its files would look deleted. */
 const INSPECT = `inspect() {
-  path=$2
+  path=\${2%/*}
   while [ "$path" != . ]; do
-    if [ -L "$path" ]; then echo "$1 link"; return; fi
-    if [ "$path" != "$2" ] && [ -e "$path" ]; then
-      if [ -d "$path" ]; then true <"$path/."; else echo "$1 belowFile"; return; fi
-    fi
+    if [ -d "$path" ] && [ ! -L "$path" ]; then true <"$path/."
+    elif [ -e "$path" ] || [ -L "$path" ]; then echo "$1 belowFile"; return; fi
     path=\${path%/*}
   done
-  if [ -f "$2" ]; then true <"$2"; printf '%s ' "$1"; tr -d '\\r' <"$2" | md5sum
-  elif [ -d "$2" ]; then echo "$1 folder"
-  elif [ -e "$2" ]; then echo "$1 link"; fi
+  if [ -L "$2" ]; then printf '%s link' "$1"; readlink "$2" | md5sum
+  elif [ -f "$2" ]; then true <"$2"; printf '%s ' "$1"; tr -d '\\r' <"$2" | md5sum
+  elif [ -d "$2" ]; then printf '%s folder' "$1"; find "$2" ! -type d -print0 | tr -cd '\\0' | wc -c
+  elif [ -e "$2" ]; then echo "$1 special"; fi
 }`
 
 export async function readFiles(
@@ -126,11 +128,13 @@ export async function copyUnchanged(
     from === 'volume'
       ? `${printPaths([...manifest.keys()])} | xargs -0 sh -c '${PACK} -C volume "$@" | tar -xf - -C ${to}' sh`
       : `cp -a ${from}/. ${to}`
+  const executables = [...manifest].flatMap(([path, { isExecutable }]) => (isExecutable ? path : []))
   const text = `mkdir -p ${to}
 ${from === undefined ? '' : `[ -n "$(ls -A ${to})" ] || { ${copy}; } 2>/dev/null || :`}
 cd ${to}
 find . ! -type d \\( ! -type f -o -path '*[\r\n]*' \\) -print0 | xargs -0 rm -f
-chmod -R a+rX .
+chmod -R a-x,a+rX .
+${printPaths(executables)} | xargs -0 chmod a+x 2>/dev/null || :
 find . -type f -print0 | xargs -0 -r md5sum`
   const output = Buffer.from(await runScript(shell, { name: 'reuse', text }, signal), 'latin1').toString()
   const present = new Set<string>()
@@ -187,7 +191,7 @@ export async function saveManifest(
 }
 
 /**
- * A file keeps its owner and mode, and a new file or folder takes those of its folder. The temporary file keeps the
+ * A file keeps its owner and who can read and write it, and a new file or folder takes those of its folder. The temporary file keeps the
  * extension, so that a web server never shows a script's source.
  */
 const WRITE = `adopt() { set -- "$1" $(stat -c '%u:%g %a' "$2") "$3" "$4"
@@ -205,9 +209,15 @@ write() {
   name=\${1##*/}; name=\${name##*.}; [ \${#name} -lt 200 ] || name=
   new=\${1%/*}/.swarmdeck-new.$name
   rm -f "$new"
-  cp "$files/$1" "$new" || { rm -f "$new"; exit 1; }
-  if [ -f "$1" ]; then adopt "$new" "$1" 0777 $2; else adopt "$new" "\${1%/*}" 0666 $2; fi
-  [ ! -d "$1" ] || rmdir "$1"
+  if [ $2 = link ]; then
+    ln -s -- "$3" "$new"; chown -h "$(stat -c %u:%g "\${1%/*}")" "$new" 2>/dev/null || :
+  else
+    cp "$files/$1" "$new" || { rm -f "$new"; exit 1; }
+    if [ -f "$1" ] && [ ! -L "$1" ]; then adopt "$new" "$1" 0666 $2; else adopt "$new" "\${1%/*}" 0666 $2; fi
+  fi
+  if [ -d "$1" ]; then
+    if [ -L "$1" ]; then rm "$1"; else find "$1" -depth -type d -print0 | xargs -0 rmdir; fi
+  fi
   mv -f "$new" "$1"
   echo
 }`
@@ -228,8 +238,11 @@ export async function applyChanges(
     REMOVE,
     WRITE,
     ...remove.map((path) => `remove ${quote(path)}`),
-    ...write.map((path) => `write ${quote(path)} ${manifest.get(path)?.isScript ? '0111' : '0'}`),
-    ...subpaths.map((path) => `[ -e ${quote(path)} ] || folder ${quote(path)}`),
+    ...write.map((path) => {
+      const { link, isExecutable } = manifest.get(path) ?? {}
+      return `write ${quote(path)} ${link ? `link ${quoteText(link)}` : isExecutable ? '0111' : '0'}`
+    }),
+    ...subpaths.map((path) => `[ -e ${quote(path)} ] || [ -L ${quote(path)} ] || folder ${quote(path)}`),
   ].join('\n')
   if (write.length + remove.length > 0) await runScript(shell, { name: 'update', text }, signal)
 }

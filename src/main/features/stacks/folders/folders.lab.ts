@@ -1,4 +1,4 @@
-// Mounted folders on a real swarm: their owners, large folders, and volumes that version 0.4 filled.
+// Mounted folders on a real swarm: their owners, large folders, and volumes that earlier versions filled.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,10 +12,22 @@ import { connectTestApp, formatOperation } from '../../../../testing/lab/labApp.
 import { createProjectFolder, labTerminal } from '../../../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
 
-const RELEASE = '74f928b80'
+const [RELEASE_04, RELEASE_05] = ['74f928b80', '41d05b9d3']
 const root = join(import.meta.dirname, '../../../../..')
-const hasRelease = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: root }).status === 0
+const hasRelease = spawnSync('git', ['cat-file', '-e', RELEASE_04], { cwd: root }).status === 0
 const IMAGE = 'registry.lab:5000/web:1.0'
+
+function importRelease(commit: string): Promise<{ createProjectFolder: typeof createProjectFolder }> {
+  const released = mkdtempSync(join(tmpdir(), 'swarmdeck-release-'))
+  onTestFinished(() => rmSync(released, { recursive: true, force: true }))
+  execFileSync(
+    'sh',
+    ['-c', `git archive ${commit} src e2e scripts package.json | tar -x -C "$0"`, released],
+    { cwd: root },
+  )
+  symlinkSync(join(root, 'node_modules'), join(released, 'node_modules'))
+  return import(join(released, 'src/testing/stacks/projectFolder.ts'))
+}
 
 describe.skipIf(!canStartLab)('mounted folders', { timeout: 400_000 }, () => {
   let lab: FreshLab
@@ -166,19 +178,61 @@ CMD ["sleep", "1000"]`,
   })
 
   test.skipIf(!hasRelease)(
+    'that version 0.5 filled get executable files and links with their next change',
+    async () => {
+      const folders = ['www', 'small', 'large']
+      const mounts = './www:/www, ./small:/small:ro, ./large:/large:ro, ./tool:/tool:ro'
+      const compose = `services: { web: { image: ${IMAGE}, volumes: [${mounts}], stop_grace_period: 0s, restart: always } }`
+      const create = (createFolder?: typeof createProjectFolder) => {
+        const project = createProject('modes', { 'compose.yaml': compose }, createFolder)
+        const files = folders.flatMap((folder) => [
+          [`${folder}/tool`, { executable: 'echo ran' }],
+          [`${folder}/files`, { link: 'lib' }],
+          ...Array.from({ length: folder === 'large' ? 500 : 25 }, (_, index) => [
+            `${folder}/lib/${index}`,
+            'x'.repeat(2000),
+          ]),
+        ])
+        project.repository.commit('Add files', {
+          ...Object.fromEntries(files),
+          tool: { executable: 'echo ran' },
+        })
+        return project
+      }
+      await create((await importRelease(RELEASE_05)).createProjectFolder).succeed('up')
+      const tasks = await sh('docker service ps -q modes_web')
+      const project = create()
+      await project.succeed('up')
+      await project.succeed('up')
+      expect(await sh('docker service ps -q modes_web')).toBe(tasks)
+
+      const describe = () =>
+        inTask(
+          'modes_web',
+          'for each in /www /small /large ""; do echo $($each/tool 2>/dev/null || echo denied) $(busybox readlink $each/files); done',
+        )
+      expect(await describe()).toBe('denied\ndenied\ndenied\ndenied')
+      project.repository.commit('Change', {
+        ...Object.fromEntries(folders.map((each) => [`${each}/new`, 'new'])),
+        tool: { executable: 'echo new' },
+      })
+      await project.succeed('up')
+      expect(await describe()).toBe('ran lib\nran lib\nran lib\nnew')
+      project.repository.commit(
+        'Change only the modes',
+        Object.fromEntries(folders.map((each) => [`${each}/tool`, 'echo ran'])),
+      )
+      await project.succeed('up')
+      expect(await describe()).toBe('denied lib\ndenied lib\ndenied lib\nnew')
+      await project.succeed('rollback')
+      expect(await describe()).toBe('ran lib\nran lib\nran lib\nnew')
+    },
+  )
+
+  test.skipIf(!hasRelease)(
     'that version 0.4 filled restart nothing until their owner chooses updates',
     async () => {
-      const released = mkdtempSync(join(tmpdir(), 'swarmdeck-release-'))
-      onTestFinished(() => rmSync(released, { recursive: true, force: true }))
-      execFileSync(
-        'sh',
-        ['-c', `git archive ${RELEASE} src e2e scripts package.json | tar -x -C "$0"`, released],
-        { cwd: root },
-      )
-      symlinkSync(join(root, 'node_modules'), join(released, 'node_modules'))
-      const old: { createProjectFolder: typeof createProjectFolder } = await import(
-        join(released, 'src/testing/stacks/projectFolder.ts')
-      )
+      const old = await importRelease(RELEASE_04)
       const files = siteFiles('8080')
       await createProject('site', files, old.createProjectFolder).succeed('up')
       await request(8080, 'edit=index.html')

@@ -1,7 +1,7 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
 import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import { fromStackFiles, isSmall, withoutFiles, type FolderFiles } from './folderFiles.ts'
+import { fromStackFiles, isSmall, withModes, withoutFiles, type FolderFiles } from './folderFiles.ts'
 import type { ProjectFolder } from './readProjectFolders.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
@@ -232,7 +232,9 @@ function planCopy(volume: FolderVolume): Fill {
     (volume.isListed && volume.listing.read === 'all') ||
     findCopyDigest(item.name) === digestFiles(volume.files)
   const small = inFolder(isWhole ? volume.files : [], folder)
-  const files = volume.large ?? fromStackFiles(small)
+  const files =
+    volume.large ??
+    (isWhole ? withModes(fromStackFiles(small), volume.listing, folder, 'all') : fromStackFiles([]))
   const hasFiles = files.manifest.size > 0
   const digest = (volume.large && findCopyDigest(item.name)) ?? digestFiles(small)
   const users = mounts.flatMap(({ service, service: { live } }) =>

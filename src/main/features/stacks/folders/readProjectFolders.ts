@@ -7,20 +7,24 @@ import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { digestFiles, findCopyDigest } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { digestManifest } from '../../../core/compose/folderManifest.ts'
+import { digestMount } from '../../../core/compose/folderManifest.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import {
   inFolder,
   isPlaceholder,
   listTrackedFiles,
   readMountedFiles,
+  withoutModes,
+  type MountedFiles,
 } from '../../../core/compose/mountedFiles.ts'
-import { fromStackFiles, openLargeFolder, withoutFiles, type FolderFiles } from './folderFiles.ts'
+import { fromStackFiles, openLargeFolder, withModes, withoutFiles, type FolderFiles } from './folderFiles.ts'
 import { listUpdatedFolders } from './updatedFolders.ts'
 
-export interface ProjectFolder extends ReturnType<typeof readMountedFiles> {
+export interface ProjectFolder extends MountedFiles {
   /** The tracked files, without the private ones. A stored revision has only some of them, or none. */
   readonly tracked: FolderFiles
+  /** The same files as earlier releases sent them, without modes and links. */
+  readonly content: FolderFiles
   readonly digest: string
   /** The labels that a volume has if it was filled with these files, also by an earlier release. */
   readonly fillDigests: readonly string[]
@@ -45,7 +49,8 @@ export async function readProjectFolders(
   ]
   const folders = new Map<string, ProjectFolder>()
   for (const folder of new Set(names)) {
-    const { all } = origin.source.listings?.[folder]?.digests ?? {}
+    const listing = origin.source.listings?.[folder]
+    const all = listing?.digests?.all && digestMount({ files: [], listing }, folder, 'all')
     const which = all && mounts.some(({ Source }) => findCopyDigest(Source ?? '') === all) ? 'all' : 'tracked'
     const large = await openLargeFolder(origin, folder, which, signal)
     folders.set(folder, toProjectFolder(origin, folder, { [which]: large }))
@@ -62,8 +67,8 @@ export function toProjectFolder(
   const compose = [...source.compose, ...(record?.files ?? []), ...(record?.included ?? [])]
   const mounted = readMountedFiles({ ...source, compose }, folder)
   const small = listTrackedFiles(mounted, folder)
-  const tracked = large.tracked ?? fromStackFiles(small)
-  const digest = mounted.listing.digests?.tracked ?? digestManifest(tracked.manifest)
+  const content = large.tracked ?? fromStackFiles(small)
+  const digest = digestMount(mounted, folder, 'tracked')
   const privateFiles = listPrivateFiles(compose, file)
   const isPrivate = (path: string) =>
     record !== null &&
@@ -75,10 +80,16 @@ export function toProjectFolder(
   const earlier = large.tracked ? [] : [small, nested, inFolder(mounted.files, folder)]
   return {
     ...mounted,
-    tracked: withoutFiles(tracked, isPrivate),
+    tracked: withoutFiles(withModes(content, mounted.listing, folder, 'tracked'), isPrivate),
+    content: withoutFiles(content, isPrivate),
     digest,
-    fillDigests: [digest, ...earlier.map(digestFiles)],
-    large: large.all && withoutFiles(large.all, (path) => folder === '.' && isPrivate(path)),
+    fillDigests: [digest, digestMount(withoutModes(mounted), folder, 'tracked'), ...earlier.map(digestFiles)],
+    large:
+      large.all &&
+      withoutFiles(
+        withModes(large.all, mounted.listing, folder, 'all'),
+        (path) => folder === '.' && isPrivate(path),
+      ),
     isPrivate,
   }
 }

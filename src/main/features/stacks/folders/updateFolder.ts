@@ -146,7 +146,8 @@ async function saveSnapshot(
   const paths = await scripts.copyUnchanged(
     shell,
     { from: base ? `${base}/files` : 'volume', to },
-    manifest,
+    // The manifest has all that a link needs.
+    new Map([...manifest].filter(([, { link }]) => link === undefined)),
     signal,
   )
   const unpack = async (archive: AsyncIterable<Uint8Array>, sent: readonly string[]) => {

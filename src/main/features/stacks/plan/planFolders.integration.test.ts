@@ -3,7 +3,9 @@ import {
   chmodSync,
   cpSync,
   existsSync,
+  lstatSync,
   mkdirSync,
+  readlinkSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -263,6 +265,117 @@ volumes: { cache: {} }`
   })
 })
 
+describe('executable files and links', { tags: ['git', 'linux'] }, () => {
+  const site = {
+    'www/tool': { executable: 'tool' },
+    'www/a.php': 'a1',
+    'www/uploads/.gitkeep': '',
+    'www/files': { link: 'uploads' },
+    'www/missing': { link: 'cache/absent' },
+  }
+  type Swarm = ReturnType<typeof createFolderSwarm>
+  const describeFiles = (swarm: Swarm, volume?: string) =>
+    ['tool', 'a.php', 'files', 'missing'].map((name) => {
+      const path = join(swarm.pathOf(volume), name)
+      const stats = lstatSync(path, { throwIfNoEntry: false })
+      return stats?.isSymbolicLink() ? readlinkSync(path) : stats && (stats.mode & 0o777).toString(8)
+    })
+  const countRestarts = ({ services }: Awaited<ReturnType<Swarm['deploy']>>) =>
+    services.filter(({ changes }) => changes).length
+
+  test.each([
+    ['a checkout', '', 30, false],
+    ['a repository', '', 500, true],
+    ['a checkout, read-only', ':ro', 500, false],
+    ['a repository, read-only', ':ro', 30, true],
+  ])('arrive from %s, also if only they change', async (_, flag, count, isFromGit) => {
+    const swarm = createFolderSwarm({
+      ...compose(`volumes: [./www:/site${flag}]`),
+      ...site,
+      ...libraryFiles(count, 'x'),
+    })
+    const deploy = async () => {
+      const { codes, items } = await swarm.deploy({ isFromGit })
+      expect(codes).toEqual([])
+      return describeFiles(swarm, items[0]?.name)
+    }
+    expect(await deploy()).toEqual(['755', '644', 'uploads', 'cache/absent'])
+    swarm.commit({ 'www/tool': 'tool', 'www/a.php': { executable: 'a1' } })
+    expect(await deploy()).toEqual(['644', '755', 'uploads', 'cache/absent'])
+    swarm.commit({ 'www/files': { link: 'lib' }, 'www/missing': null })
+    expect(await deploy()).toEqual(['644', '755', 'lib', undefined])
+  })
+
+  test('return in a rollback, and a new mode does not conflict with the app’s version', async () => {
+    const swarm = createFolderSwarm({ ...compose(), ...site })
+    await swarm.deploy()
+    swarm.write({ 'a.php': 'app', 'files/cat.jpg': 'cat' })
+    swarm.commit({ 'www/tool': 'tool', 'www/a.php': { executable: 'a1' }, 'www/files': null })
+    swarm.commit({ 'www/files/b.php': 'b' })
+    expect((await swarm.deploy()).codes).toEqual([])
+    expect(swarm.read()).toMatchObject({ 'a.php': 'app', 'files/b.php': 'b', 'uploads/cat.jpg': 'cat' })
+    await swarm.deploy({ revision: 1 })
+    expect(describeFiles(swarm)).toEqual(['755', '644', 'uploads', 'cache/absent'])
+  })
+
+  test('replace no folder in which the app has files', async () => {
+    const swarm = await deploySite({ 'www/files/b.php': 'b' })
+    swarm.write({ 'files/cat.jpg': 'cat' })
+    swarm.commit({ 'www/files': { link: 'uploads' } })
+    expect((await swarm.deploy()).findings).toMatchObject([
+      { conflicts: { paths: ['www/files'], canReplace: false } },
+    ])
+  })
+
+  test('come from the index if the file system has no modes', async () => {
+    const swarm = createFolderSwarm({ ...compose(), ...site })
+    swarm.repository.git('config', 'core.fileMode', 'false')
+    swarm.repository.git('config', 'core.symlinks', 'false')
+    rmSync(join(swarm.repository.url, 'www/files'))
+    swarm.repository.git('checkout', '.')
+    chmodSync(join(swarm.repository.url, 'www/tool'), 0o644)
+    chmodSync(join(swarm.repository.url, 'www/a.php'), 0o777)
+    await swarm.deploy()
+    expect(describeFiles(swarm)).toEqual(['755', '644', 'uploads', 'cache/absent'])
+  })
+
+  test.each([
+    ['a volume', './www:/site', 30],
+    ['a large volume', './www:/site', 500],
+    ['a copy', './www:/site:ro', 30],
+    ['a large copy', './www:/site:ro', 500],
+    ['a config', './www/tool:/tool:ro', 0],
+  ])(
+    'restart nothing in %s that version 0.5 deployed, and arrive with its next change',
+    async (_, mount, count) => {
+      const swarm = createFolderSwarm({
+        ...compose(`volumes: [${mount}]`),
+        ...site,
+        ...libraryFiles(count, 'x'),
+      })
+      await swarm.deploy({ isReleased: true })
+      for (const plan of [await swarm.deploy(), await swarm.deploy()])
+        expect([countRestarts(plan), plan.codes]).toEqual([0, []])
+      swarm.commit(count > 0 ? { 'www/a.php': { executable: 'a1' } } : { 'www/tool': { executable: 'new' } })
+      const { items, services } = await swarm.deploy()
+      if (count > 0)
+        expect(describeFiles(swarm, items[0]?.name)).toEqual(['755', '755', 'uploads', 'cache/absent'])
+      else
+        expect(services[0]?.spec.TaskTemplate?.ContainerSpec?.Configs).toMatchObject([
+          { File: { Mode: 0o555 } },
+        ])
+    },
+  )
+
+  test('arrive at once if the folder has changed since version 0.5', async () => {
+    const swarm = createFolderSwarm({ ...compose(), ...site })
+    await swarm.deploy({ isReleased: true })
+    swarm.commit({ 'www/a.php': 'a2' })
+    await swarm.deploy()
+    expect(describeFiles(swarm)).toEqual(['755', '644', 'uploads', 'cache/absent'])
+  })
+})
+
 describe('a folder with more files than a stack can have', { tags: ['git', 'linux'] }, () => {
   test('sends only a changed file, and refuses one that changes after the plan', async () => {
     const swarm = await deploySite(libraryFiles(500, 'x'.repeat(2000)))
@@ -322,6 +435,17 @@ describe('a folder with more files than a stack can have', { tags: ['git', 'linu
 
 describe.each(['GNU', 'BusyBox'] as const)('with %s tools', { tags: ['git', 'linux'] }, (tools) => {
   const hasTools = needs('BusyBox', tools === 'GNU' || busybox !== null)
+
+  test('a folder becomes a link, and a file becomes executable', hasTools, async () => {
+    const swarm = createFolderSwarm({ ...compose(), 'www/a/b/c.php': 'c', 'www/tool': 'tool' }, tools)
+    await swarm.deploy()
+    for (const link of ['lib', '-ä']) {
+      swarm.commit({ 'www/a': { link }, 'www/lib/d.php': 'd', 'www/tool': { executable: 'tool' } })
+      await swarm.deploy()
+      expect(readlinkSync(join(swarm.pathOf(), 'a'))).toBe(link)
+    }
+    expect(statSync(join(swarm.pathOf(), 'tool')).mode & 0o777).toBe(0o755)
+  })
 
   test('files with rare names are updated and deleted', hasTools, async () => {
     const names = ['new\nline.php', 'a\rb', 'x'.repeat(245), `a.${'x'.repeat(245)}`]

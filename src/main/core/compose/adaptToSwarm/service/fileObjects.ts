@@ -1,7 +1,7 @@
 // Stores mounted files in the swarm: files with credentials as secrets, and everything else as configs.
 import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
-import type { StackFile } from '../../../../../shared/model/swarm/stack.ts'
+import type { MountListing, StackFile } from '../../../../../shared/model/swarm/stack.ts'
 import {
   list,
   mapping,
@@ -63,7 +63,12 @@ export function describeFileObjects(files: readonly StackFile[]): string {
 }
 
 /** Declares the file as a config or secret and mounts it at `target`. */
-export function mountAsFileObject(context: RuleContext, mounted: StackFile, target: string): void {
+export function mountAsFileObject(
+  context: RuleContext,
+  mounted: StackFile,
+  target: string,
+  { modes }: MountListing,
+): void {
   const { root, name: stack, files } = context.stack
   const file = mounted.text === '' ? EMPTY_TEMPLATE : mounted
   files.set(file.path, file)
@@ -80,11 +85,13 @@ export function mountAsFileObject(context: RuleContext, mounted: StackFile, targ
   const template = file === EMPTY_TEMPLATE && { template_driver: plainScalar('golang') }
   if (existing === undefined) setKey(declarations, name, mapping({ file: plainScalar(path), ...template }))
   const reference = mapping({ source: plainScalar(name), target: plainScalar(target) })
+  const isExecutable =
+    isScript(file) || modes?.some(({ path: each, link }) => each === file.path && !link) === true
   const {
     uid,
     gid,
-    mode = isScript(file) ? '0555' : undefined,
-  } = kind === 'secrets' ? chooseAccess(context, file, target) : {}
+    mode = isExecutable ? '0555' : undefined,
+  } = kind === 'secrets' ? chooseAccess(context, file, target, isExecutable) : {}
   if (uid !== undefined) setKey(reference, 'uid', quoted(uid))
   if (gid !== undefined) setKey(reference, 'gid', quoted(gid))
   if (mode !== undefined) setKey(reference, 'mode', plainScalar(mode))
@@ -102,11 +109,12 @@ function chooseAccess(
   context: RuleContext,
   file: StackFile,
   target: string,
+  isExecutable: boolean,
 ): { uid?: string | undefined; gid?: string | undefined; mode?: string } {
   const user = expandVariables(context, textIn(context.node, 'user') ?? '')
   const [uid, gid] = /^[1-9]\d*(:\d+)?$/.test(user) ? user.split(':') : []
   if (uid !== undefined || OWNER_ONLY_FILE.test(target))
-    return { uid, gid, mode: isScript(file) ? '0500' : '0400' }
+    return { uid, gid, mode: isExecutable ? '0500' : '0400' }
   // OpenSSH refuses a readable key only if the key belongs to the current user.
   return /ssh|\/id_[^/]*$/.test(target) || file.text.includes('OPENSSH PRIVATE KEY') ? { uid: NOBODY } : {}
 }

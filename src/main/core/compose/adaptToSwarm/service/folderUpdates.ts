@@ -2,8 +2,8 @@
 import { FOLDER_WAYS, folderChoiceId, toFilesLabel } from '../../../../../shared/compose/folderVolumes.ts'
 import { isDatabaseImage } from '../../../../../shared/databases/databasePorts.ts'
 import { hasKey } from '../../../../../shared/yaml/yamlNodes.ts'
-import { digestManifest, FOLDER_LIMITS, toManifest } from '../../folderManifest.ts'
-import { hasFolderContent, listTrackedFiles } from '../../mountedFiles.ts'
+import { digestMount, FOLDER_LIMITS } from '../../folderManifest.ts'
+import { hasFolderContent } from '../../mountedFiles.ts'
 import { findChoice, imageOf, type RuleContext } from '../ruleContext.ts'
 import { setAssignment } from './assignments.ts'
 import { findBuiltDatabase, readStages } from './builtImage.ts'
@@ -46,9 +46,7 @@ export function adaptFolderUpdates(bind: RelativeBind, isKept: boolean): boolean
     return false
   }
   const isRead = listing.read !== 'none' && !listing.isPartial && listing.tracked.length > 0
-  const digest =
-    listing.digests?.tracked ??
-    (isRead ? digestManifest(toManifest(listTrackedFiles(bind, folder))) : undefined)
+  const digest = isRead || listing.digests?.tracked ? digestMount(bind, folder, 'tracked') : undefined
   const problem =
     way === 'update' && digest === undefined
       ? `${source} is missing, is too large to copy, or has an unreadable file`

@@ -10,11 +10,11 @@ import {
   seqIn,
   setKey,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { FOLDER_LIMITS } from '../../folderManifest.ts'
+import { digestMount, FOLDER_LIMITS } from '../../folderManifest.ts'
 import { isAtOrBelow } from '../../mountedFiles.ts'
 import { escapeDollars } from '../../../../../shared/compose/parseEnvStatement.ts'
 import { hasDriveLetter } from '../../load/paths.ts'
-import { digestFiles, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
+import { nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { folderLabel } from '../../../../../shared/compose/folderVolumes.ts'
 import { expandVariables, imageOf, type Choice, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
@@ -201,7 +201,7 @@ function replaceBind(
   const enteredText = (text ?? '').trim()
   if (way === 'configs') {
     for (const file of bind.files.filter((each) => !isHiddenByMount(bind, each.path)))
-      mountAsFileObject(context, file, targetOfFile(bind, file.path))
+      mountAsFileObject(context, file, targetOfFile(bind, file.path), bind.listing)
     return []
   }
   if (way === 'bind') {
@@ -246,11 +246,23 @@ function recordOutcome(
       `The mount of ${source} keeps its old files, so new builds do not change ${target}.`,
       `If it holds only code, choose “out” for services.${service}.volumes.${bind.cleanTarget}. If it also holds data, mount only the data’s folder.`,
     )
-  if ((way === 'configs' || way === 'local') && listing.skippedLinks.length > 0)
+  if (way !== 'configs' && way !== 'local') return
+  const skipped = listing.skippedLinks.find(
+    (each) => way === 'configs' || !listing.modes?.some(({ path }) => path === each),
+  )
+  if (skipped !== undefined)
     warn(
       'linkLeftOut',
-      `${listing.skippedLinks[0]} is left out, because it is a Git submodule, or a link that is broken or leaves the project.`,
-      'Replace it with its files. A submodule is included if you build it into the image instead of mounting it.',
+      `${skipped} is left out, because it is a link that is broken or leaves the project, or a submodule that was not fetched.`,
+      'Replace it with its files.',
+    )
+  // The paths of a stack's files are trimmed. A large folder is not among them.
+  const padded = listing.digests ? undefined : listing.tracked.find((path) => path !== path.trim())
+  if (padded !== undefined)
+    warn(
+      'fileLeftOut',
+      `“${padded}” cannot be sent, because its name starts or ends with a space.`,
+      'Rename the file.',
     )
 }
 
@@ -268,9 +280,7 @@ function declareVolume(bind: RelativeBind, way: string | null, text: string, isC
   const name = uniqueName(
     root,
     'volumes',
-    isCopy
-      ? `${base}_${bind.listing.digests?.all ?? digestFiles(bind.files)}`
-      : base.replace(/^[a-z]$/i, '$&_data'),
+    isCopy ? `${base}_${digestMount(bind, projectPath, 'all')}` : base.replace(/^[a-z]$/i, '$&_data'),
     (key) => (deployed?.folderOf(key) ?? projectPath) !== projectPath,
   )
   if (previous?.way === way) mounted.set(projectPath, { way, volume: name })
