@@ -7,7 +7,7 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { isInsideFolder } from '../platform/paths.ts'
 import { fetchSubmodulesAndLfs } from './fetchSubmodulesAndLfs.ts'
 import { redactUrl } from './gitAddress.ts'
-import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
+import { readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
 import { isPlainFolder, rejectPlainFolder, snapshotFolder } from './nonGitFolder.ts'
 import {
   createGitRunner,
@@ -33,6 +33,8 @@ export const isPullRequestRef = (ref: string): boolean =>
   /^refs\/(?:pull|merge-requests)\/\d+\/head$/.test(ref)
 
 const CLONE_TIMEOUT_MS = 120_000
+/** Skips the Git LFS downloads during a checkout, because `fetchSubmodulesAndLfs` fetches those files later. */
+const SKIP_LFS = { GIT_LFS_SKIP_SMUDGE: '1' }
 
 /**
  * Clones a repository into a temporary folder, calls `callback`, and always removes the folder afterward.
@@ -59,8 +61,7 @@ export async function withClone<T>(
   try {
     const limit = withTimeout(signal, CLONE_TIMEOUT_MS)
     const clone = join(folder, 'clone')
-    // Skip the Git LFS downloads during checkout, because `fetchSubmodulesAndLfs` fetches those files later.
-    const env: RunOptions['env'] = location.withSubmodulesAndLfs === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
+    const env: RunOptions['env'] = location.withSubmodulesAndLfs === true ? SKIP_LFS : {}
     const run = {
       folder,
       deps,
@@ -92,10 +93,17 @@ export async function withClone<T>(
     }
     const root = await realpath(clone)
     const inClone: Git = (args, options) => runGit(['-C', clone, ...args], { ...run, ...options })
-    const submodules =
-      location.withSubmodulesAndLfs === true ? await fetchSubmodulesAndLfs(root, inputUrl, inClone) : []
-    const merged = { ...mergeGitIndexes([await readGitIndex(root, inClone), ...submodules]), cloneRoot: root }
-    const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
+    const merged = await readGitIndex(root, inClone)
+    const withoutLfs: Git = (args, options) => inClone(args, { env: SKIP_LFS, ...options })
+    const fetch = async (path: string) => {
+      for (const added of await fetchSubmodulesAndLfs(root, inputUrl, withoutLfs, path)) {
+        for (const each of added.executables ?? []) merged.executables.add(each)
+        for (const each of added.textLinks) merged.textLinks.set(...each)
+      }
+    }
+    if (location.withSubmodulesAndLfs === true) await fetch(root)
+    const executables = isPlain && process.platform === 'win32' ? null : merged.executables
+    const index = { ...merged, executables, cloneRoot: root, fetch }
     const target = await resolveLinks(resolve(root, location.path), index)
     if (target === null || !isInsideFolder(root, target))
       throw new AppError(

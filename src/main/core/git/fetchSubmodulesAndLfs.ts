@@ -1,9 +1,10 @@
 // Fetches the content that `git clone` omits: submodules at their pinned commits, and Git LFS files.
-import { lstat, realpath, rm } from 'node:fs/promises'
+import { lstat, readdir, realpath, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { AppError } from '../../../shared/errors.ts'
 import { toPosixPath } from '../../../shared/text/localPath.ts'
+import { isInsideFolder, relativePosixPath } from '../platform/paths.ts'
 import type { Git } from './runGit.ts'
 import { validateGitAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
 import { readGitIndex, type GitIndex } from './gitIndex.ts'
@@ -11,14 +12,23 @@ import { readGitIndex, type GitIndex } from './gitIndex.ts'
 /**
  * @param root the path of the clone, with symbolic links resolved
  * @param url the URL that the repository was cloned from
+ * @param only the file or folder in the clone whose content is needed
  * @returns the Git index of each submodule
  * @throws AppError `git.*` if a submodule or Git LFS file cannot be fetched
  */
-export async function fetchSubmodulesAndLfs(root: string, url: string, git: Git): Promise<GitIndex[]> {
-  await fetchLargeFiles(url, git)
+export async function fetchSubmodulesAndLfs(
+  root: string,
+  url: string,
+  git: Git,
+  only = root,
+): Promise<GitIndex[]> {
+  if (!isInsideFolder(root, only)) return []
+  await fetchLargeFiles(url, git, relativePosixPath(root, only))
   const indexes: GitIndex[] = []
   for (const { path, address, commit } of await listSubmodules(root, url, git)) {
     const folder = join(root, path)
+    const isNeeded = isInsideFolder(only, folder) || isInsideFolder(folder, only)
+    if (!isNeeded || (await readdir(folder).catch(() => [])).length > 0) continue
     const submoduleGit: Git = (args, options) => git(['-C', path, ...args], { url: address, ...options })
     try {
       // The repository is untrusted, so its submodules must not read or write local files outside the clone.
@@ -106,8 +116,8 @@ function resolveSubmoduleUrl(url: string, address: string): string {
 const LFS_POINTER_PATTERN = '^version https://git-lfs.github.com/spec/v1$'
 
 /** Downloads Git LFS files. Throws AppError `git.failed` if git-lfs is not installed or the download fails. */
-async function fetchLargeFiles(url: string, git: Git): Promise<void> {
-  const args = ['grep', '-zlIe', LFS_POINTER_PATTERN, '--', ':(attr:filter=lfs)']
+async function fetchLargeFiles(url: string, git: Git, path: string): Promise<void> {
+  const args = ['grep', '-zlIe', LFS_POINTER_PATTERN, '--', `:(literal,attr:filter=lfs)${path}`]
   // `git grep` fails without output if nothing matches. That only means that there are no LFS files.
   const pointers = await git(args, { fullOutput: true }).catch((error: unknown) => {
     if (error instanceof AppError && error.details?.['said'] === '') return ''

@@ -14,6 +14,8 @@ export interface GitIndex {
   readonly textLinks: ReadonlyMap<string, string>
   /** Set for a temporary clone, outside of which a commit must not read anything. */
   readonly cloneRoot?: string
+  /** Adds the submodules and Git LFS files of a path to a clone that was made without them. */
+  readonly fetch?: (path: string) => Promise<void>
 }
 
 /** The empty index, used for folders that are not Git checkouts. */
@@ -23,7 +25,7 @@ export const NO_GIT_INDEX: GitIndex = { executables: null, textLinks: new Map() 
 export async function readGitIndex(
   root: string,
   git: (args: readonly string[], options: { readonly fullOutput: true }) => Promise<string>,
-): Promise<GitIndex> {
+) {
   const executables = new Set<string>()
   const textLinks = new Map<string, string>()
   for (const entry of (await git(['ls-files', '--stage', '-z'], { fullOutput: true })).split('\0')) {
@@ -36,11 +38,6 @@ export async function readGitIndex(
   }
   return { executables, textLinks }
 }
-
-export const mergeGitIndexes = (indexes: readonly GitIndex[]): GitIndex => ({
-  executables: new Set(indexes.flatMap(({ executables }) => [...(executables ?? [])])),
-  textLinks: new Map(indexes.flatMap(({ textLinks }) => [...textLinks])),
-})
 
 const MAX_LINK_DEPTH = 40
 

@@ -84,6 +84,7 @@ export class StackFileReader {
   async readOptional(path: string, role: 'compose' | 'file' | 'build' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
     if ((role === 'mount' ? this.#mounts : this.#files).has(path)) return
+    if (role === 'mount') await this.#index.fetch?.(resolve(this.folder, path))
     const fullPath = await resolveLinks(resolve(this.folder, path), this.#index)
     if (fullPath === null) return
     if (!isInsideFolder(this.#root, fullPath)) {
