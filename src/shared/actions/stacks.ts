@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { domainChanges } from '../compose/projectDomains.ts'
 import { toSources } from '../access/access.ts'
-import { gitLocation, stackName } from '../model/swarm/stack.ts'
+import { adaptChoices, gitLocation, stackName } from '../model/swarm/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { isStackStopped, isStopped } from '../model/swarm/stoppedService.ts'
@@ -79,6 +79,8 @@ export const deployNewest = describeAction(
       .optional(),
     /** Resolves all conflicts between the commit and the edits that were made in Swarmdeck. */
     onConflict: z.enum(['keepEdits', 'useRepository']).optional(),
+    /** A project's choices, as for `deploy-stack`. Later deploys keep them. */
+    choices: adaptChoices.optional(),
     acceptDataLoss,
     acceptOutage,
   }),

@@ -48,7 +48,13 @@ async function startNewest(
   const choices = action.onConflict && SIDES[action.onConflict]
   const { source, conflicts, isBaseMissing, changedSecrets } = await readNewestFiles(
     history,
-    { ...request, from: action.from, choices, replacesRotated: choices === undefined },
+    {
+      ...request,
+      from: action.from,
+      projectChoices: action.choices,
+      choices,
+      replacesRotated: choices === undefined,
+    },
     { engine, stacks, isReadOnly: false },
     signal,
   )

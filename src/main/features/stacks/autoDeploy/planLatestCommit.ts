@@ -3,6 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
 import {
   lastReadFromGit,
+  type AdaptChoices,
   type GitLocation,
   type GitOrigin,
   type MergeChoices,
@@ -51,6 +52,7 @@ interface NewestRequest {
   /** If true, a commit that changes a rotated secret replaces it without a conflict. */
   readonly replacesRotated?: boolean
   readonly choices?: MergeChoices | undefined
+  readonly projectChoices?: AdaptChoices | undefined
 }
 
 /**
@@ -81,7 +83,7 @@ export async function readNewestFiles(
   const location = getTrackedLocation(history, request)
   const last = history[0] ?? getLastGitRevision(history, request.stack)
   const { revision, document } = last
-  const translate = createTranslator(last, stacks, history.slice(1))
+  const translate = createTranslator(last, stacks, history.slice(1), request.projectChoices)
   const { git } = document.source
   if (git === undefined) {
     // This is the stack's first deploy from Git, so carry over only the previous revision's variables.

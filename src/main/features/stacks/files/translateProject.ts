@@ -46,6 +46,7 @@ export function createTranslator(
   last: StoredRevision,
   { variables, shares }: { readonly variables: VariableStore; readonly shares: Pick<ShareProfiles, 'list'> },
   earlier: readonly StoredRevision[] = [],
+  chosen: AdaptChoices = {},
 ): Translate | null {
   const { revision, document } = last
   const { source } = document
@@ -61,7 +62,10 @@ export function createTranslator(
     earlier: earlier.map((each) => each.document.source),
   }
   return (committed, { isBase } = { isBase: false }) => {
-    const choices = { ...record.choices, ...(!isBase && readLatestCommands([last, ...earlier])) }
+    const choices = {
+      ...record.choices,
+      ...(!isBase && { ...readLatestCommands([last, ...earlier]), ...chosen }),
+    }
     const translated = translateProject(
       { ...committed, profiles: source.profiles },
       { ...options, choices },
