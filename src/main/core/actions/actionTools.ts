@@ -337,6 +337,8 @@ export interface FoundVolume {
   readonly folderDigest?: string | undefined
   /** The container that copies those files, if it has not finished. */
   readonly fillHelper?: string | undefined
+  /** True if that container is the only one that mounts the volume. */
+  readonly isOnlyFilled?: boolean
 }
 
 /** Volumes by node ID. Unreachable nodes have no entry. */

@@ -109,6 +109,31 @@ test('refuses a volume whose first fill has not finished, and does not overwrite
   expect(plan().findings).toEqual([])
 })
 
+test('repeats an interrupted first fill if nothing else mounts the volume, and the files are the same', () => {
+  const plan = (found: Partial<FoundVolume>) => {
+    const volume = {
+      name: 'shop_site',
+      stack: 'shop',
+      options: {},
+      passwordMark: '',
+      fillHelper: 'helper',
+      ...found,
+    }
+    const { fills, findings } = planVolumeFiles(
+      [item('leave')],
+      [web],
+      { files, compose: [] },
+      nodes,
+      new Map([['id-node2', [volume]]]),
+    )
+    return [fills.length, ...findings.map(({ code }) => code)]
+  }
+  const folderDigest = toProjectFolder({ source: { files, compose: [] }, file: loaded }, 'site').digest
+  expect(plan({ isOnlyFilled: true, folderDigest })).toEqual([1])
+  expect(plan({ folderDigest })).toEqual([0, 'plan.volumeIncomplete'])
+  expect(plan({ isOnlyFilled: true, folderDigest: '00000000' })).toEqual([0, 'plan.volumeIncomplete'])
+})
+
 test('warns if a volume will start without its files', () => {
   const messages = (...rest: [typeof files, typeof seen]) =>
     planVolumeFiles([item('create')], [web], { files: rest[0], compose: [] }, nodes, rest[1]).findings.map(

@@ -286,11 +286,17 @@ function planFirstFill(volume: FolderVolume): Fill {
   const files = withoutFiles(volume.tracked, (path) => !hasContent && !path.includes('/'))
   const labels = { [folderDigestLabel]: volume.digest }
   if (item.verb !== 'create') {
+    const interrupted = volume.nodes.filter(({ id }) =>
+      nodeVolumes
+        .get(id)
+        ?.some((each) => each.name === item.name && each.isOnlyFilled && each.folderDigest === volume.digest),
+    )
     const isCompared = hasContent && (volume.isUndecided ?? true)
     const comparison = isCompared
       ? (checkDigests(volume, volume.fillDigests) ?? checkUnread(volume))
       : undefined
-    return { files, nodes: [], labels, problem: checkFirstFill(volume) ?? comparison }
+    const others = { ...volume, nodes: volume.nodes.filter((node) => !interrupted.includes(node)) }
+    return { files, nodes: interrupted, labels, problem: checkFirstFill(others) ?? comparison }
   }
   // A project's empty volume gets the digest too, so that a later deploy notices new tracked files.
   const nodes = volume.nodes.filter(
@@ -321,7 +327,7 @@ function planFirstFill(volume: FolderVolume): Fill {
   }
 }
 
-/** The volume is not filled again, because something else may have written to it since. */
+/** The volume is not filled again if something else may have written to it, or if it has other files. */
 const checkFirstFill = ({ item, folder, nodes, nodeVolumes }: FolderVolume): FolderProblem | undefined =>
   nodes.flatMap(({ id, hostname }): FolderProblem | [] => {
     const helper = nodeVolumes.get(id)?.find(({ name }) => name === item.name)?.fillHelper

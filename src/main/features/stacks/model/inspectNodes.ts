@@ -199,7 +199,11 @@ async function inspectOnce(
         const owner = stackOf(labels)
         if (owner !== stack && !names.has(name)) return []
         const fillHelper = users.find((each) => each.name === toFillHelperName(name))?.name
-        const fill = { folderDigest: labels[folderDigestLabel], fillHelper }
+        const fill = {
+          folderDigest: labels[folderDigestLabel],
+          fillHelper,
+          ...(fillHelper && { isOnlyFilled: users.length === 1 }),
+        }
         return { name, stack: owner, options: optionsWithDriver(driver, options), passwordMark, ...fill }
       }),
     )

@@ -1,6 +1,7 @@
 // Creates a volume on a node and copies a stack's files into it before any service mounts it.
 import { posix } from 'node:path'
 import { Readable } from 'node:stream'
+import { getPath, listOf, textOf } from '../../../../shared/util/json.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectContainer } from '../../../core/docker/api/containers.ts'
@@ -88,13 +89,15 @@ async function upload(
   }
   // An earlier deploy may have mounted a copy at another path.
   if (isCopy) await removeContainer(engine, name, signal)
-  if ((await orNull(inspectContainer(engine, name, signal))) === null)
+  const earlier = await orNull(inspectContainer(engine, name, signal))
+  const mountedAt = textOf(getPath(listOf(getPath(earlier, 'Mounts'))[0], 'Destination')) || target
+  if (earlier === null)
     await startHelper(engine, { ...options, purpose: 'fill', needs: 'files', afterCrash: 'keep' }, signal)
   const owner = isCopy ? { uid: 0, gid: 0 } : await readContainerOwner(engine, name, signal)
   // An image that starts as root may switch to any user. It sets up an empty folder itself, as under Compose.
   const isShared = access === 'everyone' || (access === 'user' && owner.uid === 0 && files.length > 0)
   const writable = isShared || (noCopy && owner.uid === 0 && !isCopy) ? 0o222 : 0
-  const inParent = (path: string): string => posix.join(posix.basename(target), path)
+  const inParent = (path: string): string => posix.join(posix.basename(mountedAt), path)
   const entries = files.map((file) => ({
     ...file,
     path: inParent(file.path),
@@ -112,7 +115,7 @@ async function upload(
   const archive = Readable.from(createTarStream([...folders, ...entries]))
   await engine.docker
     .getContainer(name)
-    .putArchive(archive, { path: posix.dirname(target), abortSignal: signal })
+    .putArchive(archive, { path: posix.dirname(mountedAt), abortSignal: signal })
     .catch((error: unknown) => Promise.reject(toAppError(error, subject)))
 }
 
