@@ -10,6 +10,8 @@ export const keepsOldFiles = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
   [
     'plan.volumeStale',
     'plan.filesKept',
+    'plan.filesUnknown',
+    'plan.databaseFileKept',
     'plan.volumeHidesBuild',
     'compose.codeHidden',
     'plan.jobOutputStays',

@@ -19,10 +19,7 @@ export const pathInFolder = (path: string, folder: string): string =>
 
 export type MountedFiles = { readonly files: readonly StackFile[]; readonly listing: MountListing }
 
-export const withoutModes = ({ files, listing: { modes: _, ...listing } }: MountedFiles) => ({
-  files,
-  listing,
-})
+export const withoutModes = (all: MountedFiles) => ({ ...all, listing: { ...all.listing, modes: undefined } })
 
 /**
  * Lists the files at or below `path`, or none if only some were read. If the project's folder is mounted, Compose

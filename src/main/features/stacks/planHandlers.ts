@@ -22,6 +22,7 @@ import {
   withInheritedVariables,
   markInheritedVariables,
 } from './revisions/inheritedVariables.ts'
+import { mayReadFolder } from './folders/folderFiles.ts'
 import { getRevision, planRevision, getRevisionSource } from './plan/planRollback.ts'
 import { invalidFilesError, planSource } from './plan/planFromFiles.ts'
 import type { BranchChanges } from './autoDeploy/branchChanges.ts'
@@ -156,8 +157,6 @@ export function stackPlanHandlers({
             ? { author: describeAuthor(call.caller) }
             : undefined
           const createFolders = request.prepareStorage === true && mayCreateHostFolders(call.caller)
-          const { role, clusters: allowed, stacks: scope } = call.caller.access ?? {}
-          const mayReadFolder = role === undefined || (role === 'admin' && allowed === null && scope === null)
           const replacement =
             request.replacedProject && (await prepareReplacement(request, request.replacedProject, signal))
           if (!replacement && !isPrepared)
@@ -171,7 +170,7 @@ export function stackPlanHandlers({
               connection,
               secretBaseline,
               createFolders,
-              mayReadFolder,
+              mayReadFolder: mayReadFolder(call.caller),
               rebuild: request.rebuild && !isPrepared,
               isPrepared,
               replacement,
@@ -200,7 +199,11 @@ export function stackPlanHandlers({
           (
             await planRevision(
               await getPlanContext(request.connectionId, signal),
-              { ...request, connection: clusters.connection(request.connectionId) },
+              {
+                ...request,
+                connection: clusters.connection(request.connectionId),
+                mayReadFolder: mayReadFolder(call.caller),
+              },
               signal,
             )
           ).pendingPlan,

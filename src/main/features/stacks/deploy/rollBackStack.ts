@@ -3,6 +3,7 @@
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { mayReadFolder } from '../folders/folderFiles.ts'
 import { planRevision } from '../plan/planRollback.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -59,6 +60,7 @@ export const planRestore = (
       revision,
       domains,
       unreviewed: tools.caller.ruleId !== undefined,
+      mayReadFolder: tools.caller.ruleId === undefined && mayReadFolder(tools.caller),
     },
     signal,
   )

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, parse, resolve } from 'node:path'
+import type { Caller } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { MountListing, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { applyModes, toManifest, type Manifest } from '../../../core/compose/folderManifest.ts'
@@ -28,6 +29,9 @@ interface Origin {
   /** True only for an admin, because a folder on this computer could hold Swarmdeck's own keys. */
   readonly mayReadFolder?: boolean | undefined
 }
+
+export const mayReadFolder = ({ access }: Caller): boolean =>
+  access === undefined || (access.role === 'admin' && access.clusters === null && access.stacks === null)
 
 /** Up to this size, sending all files is faster than starting a helper that copies the unchanged ones. */
 const SMALL_FOLDER_BYTES = 512 * 1024
@@ -92,6 +96,7 @@ export async function openLargeFolder(
     })
   const withFiles = <T>(each: AbortSignal, work: (files: readonly MountedFile[]) => Promise<T>) =>
     withProject(origin, each, async (project, root, index) => {
+      await index.fetch?.(resolve(project, folder))
       const path = await resolveLinks(resolve(project, folder), index)
       // The request names the folder, so it must not lead out of a clone.
       const isAllowed = path !== null && isInsideFolder(root, path)
@@ -122,7 +127,7 @@ export async function openLargeFolder(
   }
 }
 
-async function withProject<T>(
+export async function withProject<T>(
   { source, git }: Origin,
   signal: AbortSignal,
   work: (project: string, root: string, index: GitIndex) => Promise<T>,

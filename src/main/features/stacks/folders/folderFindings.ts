@@ -43,10 +43,26 @@ export const replaced = (mounted: Folder, stack: string, paths: readonly string[
 
 export const notStored = (mounted: Folder): PlanFinding => ({
   ...NO_PLACE,
-  severity: 'warning',
+  severity: 'error',
   code: 'plan.filesKept',
-  message: `The volume ${mounted.volume} keeps its current files, because this version of ${mounted.folder} is not stored on the nodes.`,
+  message: `The volume ${mounted.volume} keeps its current files, because this version of ${mounted.folder} is neither stored on the nodes nor available from Git.`,
   hint: 'To change them, deploy the commit that you need from the project’s folder or repository.',
+})
+
+export const databaseKept = ({ folder, volume }: Folder, paths: readonly string[]): PlanFinding => ({
+  ...NO_PLACE,
+  severity: 'warning',
+  code: 'plan.databaseFileKept',
+  message: `The new version of ${formatList(paths.map((path) => posix.join(folder, path)))} is not sent, because a deploy never changes a database file in the volume ${volume}.`,
+  hint: 'If the service only reads the file, add a separate mount for it with “:ro”.',
+})
+
+export const baseUnknown = ({ folder, volume }: Folder): PlanFinding => ({
+  ...NO_PLACE,
+  severity: 'warning',
+  code: 'plan.filesUnknown',
+  message: `Files that earlier commits deleted from ${folder} may remain in the volume ${volume}, because its last version is neither stored on the nodes nor available from Git.`,
+  hint: 'Look for such files in the volume, and delete them.',
 })
 
 type Services = ReadonlyArray<{ readonly spec: ServiceSpec }>
@@ -58,7 +74,11 @@ export const findLeftVolumes = (live: Services, desired: Services): PlanFinding[
       desired.some(({ spec }) => listMounts(spec).some(({ Source }) => Source === volume)),
     )
     .filter(({ volume }) => !listUpdatedFolders(desired).some((each) => each.volume === volume))
-    .map(notStored)
+    .map((each) => ({
+      ...notStored(each),
+      severity: 'warning',
+      message: `The volume ${each.volume} keeps its current files, because deploys did not update ${each.folder} in that revision.`,
+    }))
 
 export const unreachable = (mounted: Folder, nodes: readonly SwarmNode[]): PlanFinding => ({
   ...NO_PLACE,

@@ -58,6 +58,33 @@ describe.skipIf(!canStartLab)('mounted folders', { timeout: 400_000 }, () => {
     return { ...project, repository, succeed }
   }
 
+  function cloneProject(name: string, folder: string) {
+    const project = createProject(name, {})
+    project.repository.git('fetch', '-q', folder)
+    project.repository.git('reset', '-q', '--hard', 'FETCH_HEAD')
+    return project
+  }
+
+  test('are filled again after a first fill was killed, and roll back without their snapshots', async () => {
+    const project = createProject('killed', siteFiles('8083'))
+    await project.succeed('up')
+    // This leaves what a killed deploy leaves: a part of the files, and the container that received them.
+    await project.succeed('down --yes')
+    await expect.poll(() => sh('docker ps -aqf volume=killed_www'), { timeout: 60_000 }).toBe('')
+    await sh(
+      `docker run --name swarmdeck-fill-killed_www -v killed_www:/other ${IMAGE} busybox rm /other/index.html`,
+    )
+    await project.succeed('up')
+    expect(await request(8083)).toContain('index 0')
+    expect(await sh('docker ps -aqf name=swarmdeck-fill')).toBe('')
+
+    project.repository.commit('Change the page', { 'www/index.html': 'index 1\n' })
+    await project.succeed('up')
+    await sh('docker volume rm $(docker volume ls -qf name=killed_www_files)')
+    await project.succeed('rollback')
+    expect(await request(8083)).toContain('index 0')
+  })
+
   test('belong to the image’s user, also if they are empty or the image switches its user later', async () => {
     const project = createProject('owners', {
       'compose.yaml': `services:
@@ -140,6 +167,20 @@ CMD ["sleep", "1000"]`,
     expect(rolledBack.code, rolledBack.out + rolledBack.err).toBe(0)
     expect(await request(8081)).toMatch(/index 1.*cat\.jpg/s)
     await expect.poll(isLive).toMatchObject([{ number: 4 }])
+
+    repository.commit('Repair the site', { ...siteFiles('8081'), 'www/index.html': 'index 3\n' })
+    for (const [way, page] of [
+      ['keep', 'index 1'],
+      ['update', 'index 3'],
+    ] as const) {
+      const chosen = await app.runToEnd({
+        kind: 'stack.deployNewest',
+        stack: 'branch',
+        choices: { 'folders.www': { way } },
+      })
+      expect(chosen.state, formatOperation(chosen)).toBe('converged')
+      expect(await request(8081)).toContain(page)
+    }
   })
 
   test('get the current files after a restore into a new volume', async () => {
@@ -199,9 +240,10 @@ CMD ["sleep", "1000"]`,
         })
         return project
       }
-      await create((await importRelease(RELEASE_05)).createProjectFolder).succeed('up')
+      const old = create((await importRelease(RELEASE_05)).createProjectFolder)
+      await old.succeed('up')
       const tasks = await sh('docker service ps -q modes_web')
-      const project = create()
+      const project = cloneProject('modes', old.folder)
       await project.succeed('up')
       await project.succeed('up')
       expect(await sh('docker service ps -q modes_web')).toBe(tasks)
@@ -234,11 +276,16 @@ CMD ["sleep", "1000"]`,
     async () => {
       const old = await importRelease(RELEASE_04)
       const files = siteFiles('8080')
-      await createProject('site', files, old.createProjectFolder).succeed('up')
+      const before = createProject(
+        'site',
+        { ...files, 'www/install.html': 'install' },
+        old.createProjectFolder,
+      )
+      await before.succeed('up')
       await request(8080, 'edit=index.html')
       const tasks = await sh('docker service ps -q site_web')
 
-      const project = createProject('site', files)
+      const project = cloneProject('site', before.folder)
       expect(await project.succeed('up')).not.toMatch(/Warning: (?!.*ip_vs)/)
       project.repository.commit('Add a page', { 'www/new.html': 'new\n' })
       const refused = await project.run('up --yes')
@@ -248,11 +295,11 @@ CMD ["sleep", "1000"]`,
       await project.succeed('up')
       expect(await sh('docker service ps -q site_web')).toBe(tasks)
 
-      // The files of the first deploy are not stored, so either side may have changed the page.
-      const conflict = await project.run('up --choose folders.www=update')
-      expect(conflict.err).toContain('--keep-file www/index.html')
-      await project.succeed('up --choose folders.www=update --keep-file www/index.html')
+      // The first deploy's commit shows that only the app changed the page.
+      project.repository.commit('Delete a page', { 'www/install.html': null })
+      await project.succeed('up --choose folders.www=update')
       expect(await request(8080)).toMatch(/edited by the app.*new\.html:new/s)
+      expect(await request(8080)).not.toContain('install')
       expect(await project.succeed('rollback site 1')).toContain('keeps its current files')
     },
   )

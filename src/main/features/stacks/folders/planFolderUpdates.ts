@@ -14,23 +14,25 @@ import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { Manifest } from '../../../core/compose/folderManifest.ts'
-import { isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
+import { hasFolderContent, isAtOrBelow } from '../../../core/compose/mountedFiles.ts'
 import { findEligibleNodes } from '../../services/index.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import type { LiveService } from '../model/readLiveSwarm.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { listSinceLastSuccess } from '../revisions/runningRevisions.ts'
 import type { FolderChanges, FolderRules, FolderVersions } from './compareFolder.ts'
+import { findInGit, matchVersion } from './findVersion.ts'
 import * as findings from './folderFindings.ts'
 import { toMount, toSnapshot, type Helper, type WithHelper } from './folderHelper.ts'
 import { readManifests } from './folderScripts.ts'
 import { listUpdatedFolders, type UpdatedFolder } from './updatedFolders.ts'
-import type { ProjectFolder } from './readProjectFolders.ts'
+import type { ProjectFolder, ProjectOrigin } from './readProjectFolders.ts'
 import { compareVolume, type FolderUpdate } from './updateFolder.ts'
 
 export interface FolderContext {
   readonly withHelper: WithHelper
   readonly stack: string
+  readonly origin: ProjectOrigin
   readonly services: readonly DesiredService[]
   readonly live: readonly LiveService[]
   readonly nodes: readonly SwarmNode[]
@@ -50,7 +52,7 @@ export interface PlannedFolder {
   /** Empty unless the deploy changes the volume's files. */
   readonly note?: string
   readonly changed?: readonly string[]
-  readonly finding?: PlanFinding | undefined
+  readonly findings?: readonly PlanFinding[]
 }
 
 /** Docker hangs while a share is unreachable. */
@@ -62,9 +64,9 @@ export const planFolderUpdates = (context: FolderContext): Promise<PlannedFolder
 async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promise<PlannedFolder> {
   const located = locateFolder(mounted, context)
   const { volume, digest, files, existing, targets, unreachable, isFilled, isUnchanged } = located
-  const notStored = { volume, finding: isUnchanged ? undefined : findings.notStored(mounted) }
+  const notStored = { volume, findings: isUnchanged ? [] : [findings.notStored(mounted)] }
   if (!isUnchanged && (unreachable.length > 0 || targets.length === 0))
-    return { volume, finding: findings.unreachable(mounted, unreachable) }
+    return { volume, findings: [findings.unreachable(mounted, unreachable)] }
   if (isFilled || existing === undefined) {
     if (files === undefined) return notStored
     // Only a new share can have files already. The deploy compares them before it writes any.
@@ -78,7 +80,7 @@ async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promi
     return (await compareOnNodes(located, context)) ?? notStored
   } catch (error) {
     context.signal.throwIfAborted()
-    return { volume, finding: findings.unchecked(mounted, errorMessage(error), isUnchanged) }
+    return { volume, findings: [findings.unchecked(mounted, errorMessage(error), isUnchanged)] }
   }
 }
 
@@ -125,6 +127,9 @@ function locateFolder(mounted: UpdatedFolder, context: FolderContext) {
     targets: isShare ? bySnapshots.slice(0, 1) : holders,
     unreachable: isShare && holders[0] ? [] : eligible.filter((node) => !reachable.includes(node)),
     isUnchanged: expected.every((each) => each === digest),
+    wasEmpty: context.history.some(
+      ({ document }) => readProjectRecord(document.source)?.folders[folder] === '',
+    ),
     rules: toRules(mounted, context),
   }
 }
@@ -138,9 +143,10 @@ function toUpdate(located: LocatedFolder, node: SwarmNode, versions: FolderVersi
   return { ...located, node, versions, source, base, replacesFiles: false }
 }
 
-/** Returns undefined if neither the project nor a snapshot has the new version. */
-async function compareOnNodes(located: LocatedFolder, { nodes, withHelper, signal }: FolderContext) {
-  const { stack, folder, digest, volume, files, targets, expected, listSnapshots } = located
+/** Returns undefined if neither the project, a snapshot nor Git has the new version. */
+async function compareOnNodes(located: LocatedFolder, context: FolderContext) {
+  const { nodes, withHelper, signal } = context
+  const { stack, folder, digest, volume, files, targets, isUnchanged, listSnapshots } = located
   const limit = withTimeout(signal, COMPARE_TIMEOUT_MS)
   const manifests = new Map<string, Manifest>()
   const updates: FolderUpdate[] = []
@@ -163,14 +169,15 @@ async function compareOnNodes(located: LocatedFolder, { nodes, withHelper, signa
   const local = new Set(targets.slice(0, 1).flatMap(listSnapshots))
   for (const node of nodes)
     if (listSnapshots(node).some((each) => !local.has(each) && !manifests.has(each))) await visit(node)
+  let versions: FolderVersions | undefined
   for (const node of targets) {
     await visit(node, async (helper) => {
-      const next = files?.manifest ?? manifests.get(digest)
+      if (!isUnchanged) source ??= await findInGit(located, context, limit)
+      const next = source && 'manifest' in source ? source.manifest : manifests.get(digest)
       if (next === undefined || source === undefined) return
-      const [first, ...later] = expected.map((each) => manifests.get(each) ?? (each === digest ? next : null))
-      // A deploy that left no snapshot has written no file.
-      const applied = first ? [first, ...later.filter((each) => each !== null)] : null
-      const update = toUpdate(located, node, { next, applied, kept: [...manifests.values()] }, source)
+      const applied = await findApplied(located, new Map([[digest, next], ...manifests]), context, limit)
+      versions = { next, applied, kept: [...manifests.values()] }
+      const update = toUpdate(located, node, versions, source)
       const { changes } = await compareVolume(helper, update, limit)
       all.push(changes)
       if (changes.write.length + changes.remove.length > 0 || !manifests.has(digest))
@@ -178,21 +185,54 @@ async function compareOnNodes(located: LocatedFolder, { nodes, withHelper, signa
     })
     if (source === undefined) return undefined
   }
-  const isUnknown = !located.isUnchanged && !manifests.has(expected[0] ?? '')
-  return { volume, updates, ...describeChanges(located, all, isUnknown) }
+  return { volume, updates, ...(versions && describeChanges(located, all, versions)) }
 }
 
-function describeChanges(located: LocatedFolder, all: readonly FolderChanges[], isUnknown: boolean) {
+/** Returns the versions that the volume may have, or null if its last complete version is unknown. */
+async function findApplied(
+  located: LocatedFolder,
+  known: Map<string, Manifest>,
+  context: FolderContext,
+  signal: AbortSignal,
+) {
+  const project = context.folders.get(located.folder)
+  const [first = ''] = located.expected
+  // A deploy that left no snapshot has written no file, unless the snapshots were lost.
+  const areLost = !context.nodes.flatMap(located.listSnapshots).includes(first) || !known.has(first)
+  for (const digest of areLost ? located.expected.filter((each) => each && !known.has(each)) : []) {
+    const found =
+      (project && matchVersion(project, digest)) ?? (await findInGit({ ...located, digest }, context, signal))
+    // A new volume does not get a folder's placeholders.
+    if (found) known.set(digest, hasFolderContent([...found.manifest.keys()]) ? found.manifest : new Map())
+  }
+  return known.has(first) ? located.expected.flatMap((each) => known.get(each) ?? []) : null
+}
+
+function describeChanges(
+  located: LocatedFolder,
+  all: readonly FolderChanges[],
+  { next, applied }: FolderVersions,
+) {
   const list = (kind: keyof FolderChanges) => [...new Set(all.flatMap((each) => each[kind]))]
   const [conflicts, blocked, replaced] = [list('conflicts'), list('blocked'), list('replaced')]
   const describe = (paths: string[], verb: string) => (paths[0] ? `${formatList(paths)} will be ${verb}` : [])
   const note = [describe(list('write'), 'updated'), describe(list('remove'), 'deleted')].flat().join('; ')
-  const planned = { changed: [...list('write'), ...list('remove')], note }
-  if (conflicts.length + blocked.length > 0)
-    return { ...planned, finding: findings.conflict(located, conflicts, blocked, isUnknown) }
+  const configs = located.users.flatMap(({ spec }) => spec.TaskTemplate?.ContainerSpec?.Configs ?? [])
+  const databases = [...next.keys()]
+    .filter((path) => isDatabaseFile(path) && applied && applied[0]?.get(path)?.hash !== next.get(path)?.hash)
+    .filter(
+      (path) => !located.isHidden(path) && !configs.some(({ File }) => File?.Name?.endsWith(`/${path}`)),
+    )
+  const found = [
+    conflicts.length + blocked.length > 0 && findings.conflict(located, conflicts, blocked, !applied),
+    replaced.length > 0 && findings.replaced(located, located.stack, replaced),
+    databases.length > 0 && findings.databaseKept(located, databases),
+    !applied && !located.wasEmpty && findings.baseUnknown(located),
+  ]
   return {
-    ...planned,
-    finding: replaced[0] ? findings.replaced(located, located.stack, replaced) : undefined,
+    changed: [...list('write'), ...list('remove')],
+    note,
+    findings: found.filter((each) => each !== false),
   }
 }
 
@@ -202,8 +242,8 @@ function describeChanges(located: LocatedFolder, all: readonly FolderChanges[], 
  * @param firstFill the digest of the files that the volume started with
  */
 function listAppliedDigests(
-  { folder, digest, volume }: UpdatedFolder,
-  { history, live, folders }: FolderContext,
+  { folder, volume }: UpdatedFolder,
+  { history, live }: FolderContext,
   firstFill = '',
 ): string[] {
   const digestOf = ({ document }: StoredRevision) => readProjectRecord(document.source)?.folders[folder] ?? ''
@@ -216,8 +256,7 @@ function listAppliedDigests(
   // The history says nothing about a volume that is new to the stack, such as a share.
   const isKnown =
     users.length > 0 || success?.document.plan?.items.some(({ name }) => name === volume) === true
-  const filled = folders.get(folder)?.fillDigests.includes(firstFill) ? digest : firstFill
-  const first = (isKnown && success && digestOf(success)) || (running[0] ?? filled)
+  const first = (isKnown && success && digestOf(success)) || (running[0] ?? firstFill)
   return [...new Set([first, ...[...recent.map(digestOf), ...running].filter(Boolean)])]
 }
 

@@ -36,10 +36,11 @@ export interface ProjectFolder extends MountedFiles {
 
 type Source = Pick<StackSource, 'files' | 'compose' | 'listings'>
 type LoadedFile = Pick<ComposeFile, 'read' | 'configs'>
+export type ProjectOrigin = Parameters<typeof openLargeFolder>[0] & { readonly file: LoadedFile }
 
 export async function readProjectFolders(
   services: ReadonlyArray<{ readonly spec: ServiceSpec }>,
-  origin: Parameters<typeof openLargeFolder>[0] & { readonly file: LoadedFile },
+  origin: ProjectOrigin,
   signal: AbortSignal,
 ): Promise<Map<string, ProjectFolder>> {
   const mounts = services.flatMap(({ spec }) => listMounts(spec))

@@ -11,13 +11,14 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'
 import { libraryFiles } from '../../../../testing/compose/siteProject.ts'
 import { needs } from '../../../../testing/platform/needs.ts'
 import { busybox, createFolderSwarm } from '../../../../testing/stacks/folderSwarm.ts'
 import { writeFiles } from '../../../../testing/stacks/projectFolder.ts'
+import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
 import { readRepository } from '../files/readRepository.ts'
 import { openLargeFolder } from '../folders/folderFiles.ts'
 
@@ -192,15 +193,108 @@ volumes: { cache: {} }`
     expect(swarm.read()).toEqual({ 'a.php': 'a2', 'c.php': 'c', 'config.php': 'app' })
   })
 
-  test('without its snapshots, stays as it is in a rollback, and overwrites nothing unasked', async () => {
+  test.each([
+    ['a checkout', false, 0],
+    ['a repository', true, 500],
+  ])(
+    'without its snapshots, gets the earlier versions from %s',
+    async (_, isFromGit, count) => {
+      const swarm = createFolderSwarm({
+        ...compose(),
+        'www/a.php': 'a1',
+        'www/b.php': 'b1',
+        ...libraryFiles(count, 'x'),
+      })
+      const deploy = async (options: Parameters<typeof swarm.deploy>[0] = {}) => {
+        expect((await swarm.deploy({ isFromGit, ...options })).codes).toEqual([])
+        swarm.removeSnapshots()
+        return [swarm.read()['a.php'], swarm.read()['b.php']]
+      }
+      await deploy()
+      swarm.commit({ 'www/a.php': 'a2', 'www/b.php': null })
+      expect(await deploy()).toEqual(['a2', undefined])
+      expect(await deploy({ revision: 1 })).toEqual(['a1', 'b1'])
+      expect(await deploy({ fails: true })).toEqual(['a2', undefined])
+      expect(await deploy({ revision: 1 })).toEqual(['a1', 'b1'])
+    },
+    120_000,
+  )
+
+  test('without its snapshots and commits, refuses a rollback, and overwrites nothing unasked', async () => {
     const swarm = await deploySite()
     swarm.commit({ 'www/a.php': 'a2' })
     await swarm.deploy()
     swarm.removeSnapshots()
-    expect((await swarm.deploy({ revision: 1 })).codes).toEqual(['warning plan.filesKept'])
+    expect((await swarm.deploy({ revision: 1, mayReadFolder: false })).codes).toEqual([
+      'error plan.filesKept',
+    ])
     swarm.commit({ 'www/a.php': 'a3' })
-    expect((await swarm.deploy()).codes).toEqual(CONFLICT)
+    swarm.repository.squash('Start again')
+    expect((await swarm.deploy({ revision: 1 })).codes).toEqual(['error plan.filesKept'])
+    expect((await swarm.deploy()).codes).toEqual([...CONFLICT, 'warning plan.filesUnknown'])
     expect(swarm.read()).toEqual({ 'a.php': 'a2', 'b.php': 'b1' })
+  })
+
+  test('takes the commit that filled it as the base of its first update', async () => {
+    const swarm = createFolderSwarm({ ...compose(), 'www/a.php': 'a1', 'www/install.php': 'i' })
+    await swarm.deploy({ choices: { 'folders.www': { way: 'keep' } } })
+    swarm.commit({ 'www/a.php': 'a2', 'www/install.php': null })
+    expect((await swarm.deploy({ choices: { 'folders.www': { way: 'update' } } })).codes).toEqual([])
+    expect(swarm.read()).toEqual({ 'a.php': 'a2' })
+  })
+
+  test('that started empty gets its first files without a warning', async () => {
+    const swarm = createFolderSwarm({ ...compose(), 'www/.gitkeep': '' })
+    await swarm.deploy()
+    swarm.commit({ 'www/a.php': 'a1', 'www/.gitkeep': 'changed' })
+    expect((await swarm.deploy({ mayReadFolder: false })).codes).toEqual([])
+    expect(swarm.read()).toMatchObject({ 'a.php': 'a1' })
+  })
+
+  test('warns about a changed database file, which a read-only mount delivers', async () => {
+    const swarm = await deploySite({ 'www/cities.db': '1' })
+    swarm.commit({ 'www/a.php': 'a2' })
+    expect((await swarm.deploy()).codes).toEqual([])
+    swarm.commit({ 'www/cities.db': '2' })
+    expect((await swarm.deploy()).codes).toEqual(['warning plan.databaseFileKept'])
+    swarm.commit({
+      ...compose('volumes: [./www:/site, ./www/cities.db:/site/cities.db:ro]'),
+      'www/cities.db': '3',
+    })
+    const { codes, services } = await swarm.deploy()
+    expect([codes, services[0]?.spec.TaskTemplate?.ContainerSpec?.Configs]).toMatchObject([
+      [],
+      [{ File: { Name: '/site/cities.db' } }],
+    ])
+  })
+
+  test.each([0, 500])(
+    'gets the files of its submodules from a repository, beside %i others',
+    async (count) => {
+      const swarm = createFolderSwarm({ ...compose(), 'www/a.php': 'a1', ...libraryFiles(count, 'x') })
+      for (const path of ['www/theme', 'private']) {
+        const module = new TestRepository(join(swarm.repository.url, '..', basename(path)))
+        module.commit('Start', { 'build.sh': { executable: 'build' } })
+        swarm.repository.git('-c', 'protocol.file.allow=always', 'submodule', 'add', '-q', module.url, path)
+        if (path === 'private') module.remove()
+      }
+      swarm.commit({})
+      await swarm.deploy({ isFromGit: true })
+      expect(statSync(join(swarm.pathOf(), 'theme/build.sh')).mode & 0o777).toBe(0o755)
+    },
+  )
+
+  test('never gets the pointer of a file in Git LFS', async () => {
+    const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'a'.repeat(64)}\nsize 5\n`
+    const swarm = createFolderSwarm({
+      ...compose(),
+      '.gitattributes': '*.mp4 filter=lfs',
+      'docs/a.mp4': pointer,
+      'www/a.php': 'a1',
+    })
+    await swarm.deploy({ isFromGit: true })
+    swarm.commit({ 'www/tour.mp4': pointer })
+    await expect(swarm.deploy({ isFromGit: true })).rejects.toThrow(/^www\/tour\.mp4 .* Git LFS/)
   })
 
   test('restarts a service that mounts a changed subfolder, and keeps that subfolder', async () => {

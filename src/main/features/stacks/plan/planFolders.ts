@@ -22,12 +22,13 @@ export async function planFolders<Service extends ComparedService>(
   { stack, files, listings, fileChoices: choices = {}, ...options }: PlanOptions,
 ) {
   const source = { ...options.source, files, listings }
-  const folders = await readProjectFolders(services, { ...options, source, git: stacks.git }, signal)
+  const origin = { ...options, source, git: stacks.git }
+  const folders = await readProjectFolders(services, origin, signal)
   const nodeVolumes = inspection.volumes
   const first = planVolumeFiles(volumes, services, { ...source, folders }, nodes, nodeVolumes)
   const filled = new Set(first.fills.map(({ volume }) => volume.name))
   const context = { stack, services, live, nodes, nodeVolumes, history, folders, filled, choices }
-  const planned = await planFolderUpdates({ ...context, withHelper, signal })
+  const planned = await planFolderUpdates({ ...context, origin, withHelper, signal })
   const notes = new Map(planned.flatMap(({ volume, note }) => (note ? [[volume, note]] : [])))
   const isOutdated = ({ spec }: Service) =>
     listMounts(spec).some(({ Source, VolumeOptions }) =>
@@ -46,7 +47,7 @@ export async function planFolders<Service extends ComparedService>(
     updates: planned.flatMap(({ updates = [] }) => updates),
     findings: [
       ...first.findings,
-      ...planned.flatMap(({ finding }) => finding ?? []),
+      ...planned.flatMap(({ findings = [] }) => findings),
       ...(options.rollbackTarget ? findLeftVolumes(live, services) : []),
     ],
   }

@@ -28,6 +28,7 @@ export interface PlanRevisionOptions extends DomainOptions {
   readonly unreviewed?: boolean | undefined
   readonly isAutomatic?: boolean | undefined
   readonly fileChoices?: FileChoices | undefined
+  readonly mayReadFolder?: boolean
   readonly connection?: PlanRequest['connection']
 }
 
@@ -77,6 +78,7 @@ export async function planRevision(
     email,
     fileChoices,
     connection,
+    mayReadFolder = false,
   }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
@@ -116,6 +118,7 @@ export async function planRevision(
         email,
         fileChoices,
         connection,
+        mayReadFolder,
       },
       signal,
     )
