@@ -38,6 +38,8 @@ interface DeployOptions {
   readonly afterPlan?: () => void
   readonly mayReadFolder?: boolean
   readonly isFromGit?: boolean
+  /** If true, the revision's stored files are deployed as an edit instead of a rollback. */
+  readonly isEdit?: boolean
   /** If true, it deploys as version 0.5 did, without executable bits and links. */
   readonly isReleased?: boolean
 }
@@ -96,6 +98,7 @@ export function createFolderSwarm(
     afterPlan,
     mayReadFolder = true,
     isFromGit,
+    isEdit,
     isReleased,
   }: DeployOptions = {}) {
     const rollbackTarget = revision === undefined ? undefined : history.at(-revision)
@@ -153,7 +156,7 @@ export function createFolderSwarm(
         file,
         fileChoices,
         mayReadFolder,
-        rollbackTarget,
+        rollbackTarget: isEdit ? undefined : rollbackTarget,
       }),
     )
     const result = { ...plan, codes: plan.findings.map(({ severity, code }) => `${severity} ${code}`) }

@@ -4,6 +4,9 @@ import { join, parse } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { createProjectFolder, writeFiles, type Files } from '../../../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
+import { stackSource } from '../../../../shared/model/swarm/stack.ts'
+import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { readComposeFiles, readStackFolder } from './readStackFolder.ts'
 
 const many = (folder: string, count: number): Files =>
@@ -17,9 +20,10 @@ async function read(committed: Parameters<TestRepository['commit']>[1], untracke
   onTestFinished(() => repository.remove())
   repository.commit('Start', committed)
   writeFiles(repository.url, untracked)
-  const { files, listings = {} } = await readStackFolder(repository.url, new AbortController().signal)
+  const source = await readStackFolder(repository.url, new AbortController().signal)
+  const { files, listings = {} } = source
   const count = (folder: string) => files.filter(({ path }) => path.startsWith(`${folder}/`)).length
-  return { files, listings, count }
+  return { source, files, listings, count }
 }
 
 test('separates tracked files from untracked files', { tags: 'git' }, async () => {
@@ -94,4 +98,16 @@ test('follows no link out of the project, although `up` may read any path', { ta
   const { files, listings } = await readComposeFiles(folder, ['compose.yaml'], signal, parse(folder).root)
   expect(files.map(({ path }) => path)).toEqual(['compose.yaml', 'site/index.html'])
   expect(listings?.['site']?.skippedLinks).toEqual(['site/keys'])
+})
+
+test.for([
+  ['a link to a missing path in the mount', { 'www/files': { link: 'uploads' } }, []],
+  ['a link out of the project', { 'www/files': { link: '/srv/uploads' } }, ['linkLeftOut']],
+  ['a name that ends with a space', { 'www/notes ': 'text' }, ['fileLeftOut']],
+] as const)('warns only if a file is not sent: %s', { tags: ['git', 'posix'] }, async ([, files, codes]) => {
+  const { source } = await read({ ...compose('image: web', './www:/www'), 'www/a.php': 'a', ...files })
+  const translated = adaptStack(stackSource.parse(source), { stack: 'shop', choices: {} }).source
+  expect(
+    readProjectRecord(translated)?.notes.flatMap(({ code }) => (code.endsWith('LeftOut') ? code : [])),
+  ).toEqual(codes)
 })

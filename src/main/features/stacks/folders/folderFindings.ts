@@ -41,11 +41,12 @@ export const replaced = (mounted: Folder, stack: string, paths: readonly string[
   hint: '',
 })
 
-export const notStored = (mounted: Folder): PlanFinding => ({
+/** @param isRollback true if the older files are the purpose of the deploy */
+export const notStored = (mounted: Folder, isRollback: boolean): PlanFinding => ({
   ...NO_PLACE,
-  severity: 'error',
+  severity: isRollback ? 'error' : 'warning',
   code: 'plan.filesKept',
-  message: `The volume ${mounted.volume} keeps its current files, because this version of ${mounted.folder} is neither stored on the nodes nor available from Git.`,
+  message: `The files in the volume ${mounted.volume} cannot be changed, because this version of ${mounted.folder} is neither stored on the nodes nor available from Git.`,
   hint: 'To change them, deploy the commit that you need from the project’s folder or repository.',
 })
 
@@ -75,8 +76,7 @@ export const findLeftVolumes = (live: Services, desired: Services): PlanFinding[
     )
     .filter(({ volume }) => !listUpdatedFolders(desired).some((each) => each.volume === volume))
     .map((each) => ({
-      ...notStored(each),
-      severity: 'warning',
+      ...notStored(each, false),
       message: `The volume ${each.volume} keeps its current files, because deploys did not update ${each.folder} in that revision.`,
     }))
 

@@ -32,7 +32,7 @@ import { compareVolume, type FolderUpdate } from './updateFolder.ts'
 export interface FolderContext {
   readonly withHelper: WithHelper
   readonly stack: string
-  readonly origin: ProjectOrigin
+  readonly origin: ProjectOrigin & { readonly rollbackTarget?: StoredRevision }
   readonly services: readonly DesiredService[]
   readonly live: readonly LiveService[]
   readonly nodes: readonly SwarmNode[]
@@ -64,7 +64,8 @@ export const planFolderUpdates = (context: FolderContext): Promise<PlannedFolder
 async function planFolder(mounted: UpdatedFolder, context: FolderContext): Promise<PlannedFolder> {
   const located = locateFolder(mounted, context)
   const { volume, digest, files, existing, targets, unreachable, isFilled, isUnchanged } = located
-  const notStored = { volume, findings: isUnchanged ? [] : [findings.notStored(mounted)] }
+  const isRollback = context.origin.rollbackTarget !== undefined
+  const notStored = { volume, findings: isUnchanged ? [] : [findings.notStored(mounted, isRollback)] }
   if (!isUnchanged && (unreachable.length > 0 || targets.length === 0))
     return { volume, findings: [findings.unreachable(mounted, unreachable)] }
   if (isFilled || existing === undefined) {

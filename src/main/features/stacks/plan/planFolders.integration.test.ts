@@ -232,6 +232,7 @@ volumes: { cache: {} }`
     swarm.repository.squash('Start again')
     expect((await swarm.deploy({ revision: 1 })).codes).toEqual(['error plan.filesKept'])
     expect((await swarm.deploy()).codes).toEqual([...CONFLICT, 'warning plan.filesUnknown'])
+    expect((await swarm.deploy({ revision: 1, isEdit: true })).codes).toEqual(['warning plan.filesKept'])
     expect(swarm.read()).toEqual({ 'a.php': 'a2', 'b.php': 'b1' })
   })
 
