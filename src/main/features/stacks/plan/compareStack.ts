@@ -62,8 +62,10 @@ export async function compareStack(observed: ObservedSwarm, deps: PlanDeps, opti
   )
 
   const orphans = stackServices.filter((each) => !services.some(({ name }) => name === each.name))
-  const generated = orphans.filter(({ labels }) => BEFORE_LABEL in labels)
-  const removed = options.prune ? orphans : [...findUnusedRelay(stack, orphans), ...generated]
+  const unneeded = orphans.filter(
+    ({ name, labels }) => BEFORE_LABEL in labels || options.prunedNames?.has(name),
+  )
+  const removed = options.prune ? orphans : [...new Set([...findUnusedRelay(stack, orphans), ...unneeded])]
   const keptOrphans = orphans.filter((each) => !removed.includes(each))
   const volumes = planVolumes({
     stack,

@@ -63,3 +63,18 @@ test('says what to do if the secret’s file is also an env file', async () => {
   expect(error).toMatchObject({ hint: expect.stringContaining('does not store the files of secrets') })
   expect(await ada.deploy(withEnvFile(1))).toMatchObject({ state: 'converged' })
 })
+
+test('removes the service that a later revision added, but keeps an older leftover', async () => {
+  const ada = await (await startSharedSwarm()).connect('ada')
+  for (const other of [['old'], [], ['mailer']]) {
+    const services = ['app', ...other].map((name) => `  ${name}: { image: nginx, deploy: { replicas: 0 } }`)
+    await ada.deploy({
+      compose: ['a.yml'],
+      files: [{ path: 'a.yml', text: `services:\n${services.join('\n')}` }],
+    })
+  }
+  await ada.run({ kind: 'stack.restore', stack: 'shop', revision: (await ada.revisions())[1]?.id ?? '' })
+  const { app, connectionId } = ada
+  const { members } = await app.handlers.stacks.get({ connectionId, stack: 'shop' }, app.context)
+  expect(members.map(({ name }) => name)).toEqual(['shop_app', 'shop_old'])
+})

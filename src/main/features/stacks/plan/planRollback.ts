@@ -101,7 +101,7 @@ export async function planRevision(
       signal,
     ))
   const source = withCurrentPins(recovered || resolved.source, stack, context.state.services.values())
-  const createPlan = (prunes: boolean): Promise<PendingPlan> =>
+  const createPlan = (prunes: boolean, prunedNames?: ReadonlySet<string>): Promise<PendingPlan> =>
     planSource(
       context,
       {
@@ -110,6 +110,7 @@ export async function planRevision(
         ...(!recovered && resolved),
         source,
         prune: prunes,
+        prunedNames,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
         secretBaseline: unreviewed ? { isRollback: true } : undefined,
         rollbackTarget: targetRevision,
@@ -126,10 +127,9 @@ export async function planRevision(
   const added = findServicesAddedSince(targetRevision, history)
   if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
     return { targetRevision, pendingPlan }
-  // Plan again without pruning. At least one of the extra services was not added by a later revision (it may
-  // have been created manually), so the rollback must keep it.
+  // A service that no later revision added must stay, because someone may have created it manually.
   context.stacks.plans.drop(pendingPlan.plan.id)
-  return { targetRevision, pendingPlan: await createPlan(false) }
+  return { targetRevision, pendingPlan: await createPlan(false, added) }
 }
 
 /**

@@ -53,6 +53,8 @@ export interface PlanRequest extends DomainOptions {
   /** Whether the deploy may create missing host folders. */
   readonly createFolders?: boolean
   readonly prune: boolean
+  /** The services to remove even without `prune`, if they are not in the files. */
+  readonly prunedNames?: ReadonlySet<string> | undefined
   readonly resolveImage: StackPlan['resolveImage']
   readonly keepImages?: boolean | undefined
   /** See the contract of `stacks.plan`. */

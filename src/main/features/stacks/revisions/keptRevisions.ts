@@ -1,5 +1,6 @@
 import { findPreviousRelease } from './previousRelease.ts'
 import type { StoredRevision } from './revisionTable.ts'
+import { FILES_LABEL_PREFIX } from '../../../../shared/compose/folderVolumes.ts'
 
 const NEWEST_COUNT = 5
 
@@ -14,7 +15,15 @@ export function selectKeptRevisions(history: readonly StoredRevision[]): StoredR
   // A detached deploy records no result, so only the next revision shows whether it ran.
   const proof =
     previous && previous.revision.outcome !== 'converged' && history[history.indexOf(previous) - 1]
-  return history.filter(
-    (each, index) => index < NEWEST_COUNT || [lastSuccess, previous, proof].includes(each),
-  )
+  const succeeded = history.filter(({ revision }) => ['converged', 'detached'].includes(revision.outcome))
+  const newestPerCode = [...Map.groupBy(succeeded, describeCode).values()].map(([newest]) => newest)
+  const kept = new Set([lastSuccess, previous, proof, ...newestPerCode.slice(0, NEWEST_COUNT)])
+  return history.filter((each, index) => index < NEWEST_COUNT || kept.has(each))
+}
+
+/** Identifies the images and mounted folders, so that a change of a domain or a setting costs no older build. */
+const describeCode = ({ document }: StoredRevision): string => {
+  const fields = Object.values(document.digests).flatMap((each) => Object.entries(each))
+  const code = fields.filter(([name]) => name === 'image' || name.startsWith(`labels.${FILES_LABEL_PREFIX}`))
+  return [...new Set(code.map(([, digest]) => digest))].toSorted().join()
 }
