@@ -21,6 +21,8 @@ import { deleteContainer } from '../../core/docker/api/containers.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { removeVolume } from '../storage/index.ts'
 import { readImages, type ReadImagesDeps } from './readImages.ts'
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
+import { removeImageLabels } from './distribution/pruneLocalImages.ts'
 
 export type CleanupDeps = ReadImagesDeps & { readonly tools: ActionTools }
 /** Returns one plan for each node that was read. */
@@ -92,6 +94,11 @@ async function cleanNode(
       }
     }
   }
+  // A build's label says that the node has it, and so that a rollback can use it.
+  const lost = removed.flatMap(({ references = [] }) =>
+    references.map((each) => parseBuiltImage(each)?.label),
+  )
+  await removeImageLabels(deps.engine, node, (label) => lost.includes(label), signal)
   const bytes = removed.reduce((sum, each) => sum + each.bytes, 0)
   const keptNote = keptNames.length === 0 ? '' : `; kept ${formatList(keptNames)} (now in use)`
   return {

@@ -10,10 +10,15 @@ import { isSpecChange, type ProposedService, type SpecChange } from '../../core/
 import { classifyPullFailure, getPullFixes, isOffline } from '../../core/images/pullFailure.ts'
 import { findEligibleNodes, maxTasksPerNode, nodeNames, replicaCount } from '../services/index.ts'
 import { forEachService, warning, type Facts, type PreflightProblem } from './check.ts'
+import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
 const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20
 const OUTAGE = { kind: 'outage', code: 'image.unresolved' } as const
+const BUILT_IMAGE = {
+  cause: 'no registry stores its builds',
+  remedy: 'Deploy that commit again to build it.',
+}
 const CREDENTIALS = { fixes: [optionFix('registryCredentials')] }
 
 export const checkImage = forEachService(async (service, facts) => {
@@ -98,15 +103,16 @@ async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<
   const isLacking = hasRunBefore ? present.length + unknown.length === 0 : !mayBeLoaded
   const isOutage = isLacking && !isTimeout && !startsFirst
   const known = classifyPullFailure(reason)
+  const explained = isLocalImage(image) ? BUILT_IMAGE : known
   const cause = lookup.isLoginRefused
     ? `${registry} rejected the saved credentials`
-    : (known?.cause ?? `the lookup failed (${reason.replace(/\.$/, '')})`)
+    : (explained?.cause ?? `the lookup failed (${reason.replace(/\.$/, '')})`)
   const subject = digest === null ? `the tag ${tag}` : `this build of ${tag}`
   const location = absent.length > 0 ? `is not on ${namesOf(absent)}` : `may not be on ${namesOf(unknown)}`
   const effect = isOutage ? 'would go down' : startsFirst ? 'may fail to update' : 'may go down'
   const remedy = lookup.isLoginRefused
     ? 'Update the registry’s credentials.'
-    : (known?.remedy ?? 'Try again when the registry responds.')
+    : (explained?.remedy ?? 'Try again when the registry responds.')
   const problem = warning(
     'plan.imageUnresolved',
     name,

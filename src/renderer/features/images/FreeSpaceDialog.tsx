@@ -23,7 +23,6 @@ import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
 import { Dash } from '../../ui/Dash.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatAge, formatBytes, formatPlural } from '../../ui/format.ts'
-import { ImageName } from '../../ui/ImageName.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
@@ -37,6 +36,7 @@ import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import classes from './FreeSpace.module.css'
 import { PruneOptionsFields } from './PruneOptionsFields.tsx'
 import { useImages } from './useImages.ts'
+import { StoredImageName } from './StoredImageName.tsx'
 
 export interface FreeSpaceDialogProps {
   readonly connectionId: string
@@ -151,7 +151,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
               shown={shown?.nodeId ?? ''}
               onShow={setSelectedNodeId}
             />
-            {shown !== undefined && <NodePlan plan={shown} />}
+            {shown !== undefined && <NodePlan connectionId={connectionId} plan={shown} />}
           </div>
           {isScheduled && <TriggerPicker trigger={scheduledRule.trigger} />}
           {isScheduled && scheduledRule.placement.field}
@@ -312,17 +312,19 @@ function DiskBar({ disk, freedBytes }: { readonly disk: Disk | undefined; readon
   )
 }
 
-function NodePlan({ plan }: { readonly plan: SpacePlan }) {
+function NodePlan({ connectionId, plan }: { readonly connectionId: string; readonly plan: SpacePlan }) {
   const { hostname, itemsToRemove, itemsToKeep, bytes } = plan
   return (
     <div className={classes.plan} tabIndex={0} role="region" aria-label={`Plan for ${hostname}`}>
       <Items
+        connectionId={connectionId}
         title={`Will be removed from ${hostname}`}
         note={formatBytes(bytes)}
         items={itemsToRemove}
         sign="–"
       />
       <Items
+        connectionId={connectionId}
         title={`Will stay on ${hostname}`}
         note={formatPlural(itemsToKeep.filter(({ kind }) => kind === 'image').length, 'image')}
         items={itemsToKeep}
@@ -333,13 +335,14 @@ function NodePlan({ plan }: { readonly plan: SpacePlan }) {
 }
 
 interface ItemsProps {
+  readonly connectionId: string
   readonly title: string
   readonly note: string
   readonly items: readonly SpaceItem[]
   readonly sign: '–' | '='
 }
 
-function Items({ title, note, items, sign }: ItemsProps) {
+function Items({ connectionId, title, note, items, sign }: ItemsProps) {
   return (
     <SimpleTable
       rows={groupContainers(items)}
@@ -362,7 +365,15 @@ function Items({ title, note, items, sign }: ItemsProps) {
           cellProps: (item) => ({ title: item.name }),
           width: '48%',
           render: (item) =>
-            item.kind === 'image' ? <ImageName image={withoutRegistry(item.name)} /> : item.name,
+            item.kind === 'image' ? (
+              <StoredImageName
+                connectionId={connectionId}
+                image={withoutRegistry(item.name)}
+                references={item.references ?? []}
+              />
+            ) : (
+              item.name
+            ),
         },
         {
           className: typography.muted,

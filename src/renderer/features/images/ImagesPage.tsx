@@ -11,7 +11,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { formatBytes, formatCount } from '../../ui/format.ts'
-import { ImageName, imageLength } from '../../ui/ImageName.tsx'
+import { imageLength } from '../../ui/ImageName.tsx'
 import { Logo } from '../../ui/logo/Logo.tsx'
 import { ListPage } from '../../ui/page/ListPage.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
@@ -32,6 +32,7 @@ import { imageStatus, isRebuilt, registryOf, formatRollbackUse, usersOf } from '
 import { useImages, useNewerTags } from './useImages.ts'
 import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
+import { StoredImageName } from './StoredImageName.tsx'
 
 /** `newer` holds the result of checking the registry for a newer tag. It is undefined before the check. */
 type ImageRow = Image & { readonly isLoading: boolean; readonly newer: NewerTag | undefined }
@@ -259,10 +260,15 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
       // Untagged images sort last.
       sortBy: ({ name, tagged }) => (tagged ? name : null),
       text: ({ name, otherNames }) => [name, ...otherNames].join(' '),
-      cell: ({ name, otherNames }) => (
+      cell: ({ name, otherNames, on }) => (
         <span title={[name, ...otherNames].join('\n')}>
           <Logo image={name} />
-          <ImageName image={name} reservedPx={24} />
+          <StoredImageName
+            connectionId={connectionId}
+            image={name}
+            references={on.flatMap((each) => each.references)}
+            reservedPx={24}
+          />
           {otherNames.length > 0 && <span className={typography.faint}> +{otherNames.length}</span>}
         </span>
       ),

@@ -34,9 +34,8 @@ const MAX_OLDER_IMAGES = 5
 export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   const client = useClient()
   const { connectionId } = common
-  const service = useLiveCluster(connectionId)
-    ?.get()
-    .services.find(({ id, name }) => id === action.service || name === action.service)
+  const cluster = useLiveCluster(connectionId)?.get()
+  const service = cluster?.services.find(({ id, name }) => id === action.service || name === action.service)
   const events = useQuery({
     queryKey: [...keys.connection(connectionId), 'updates', service?.name],
     queryFn: ({ signal }) =>
@@ -45,7 +44,9 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   }).data
   const releases = useReleases(connectionId, service)
   const olderImages =
-    service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
+    service === undefined
+      ? []
+      : findEarlierImages(events ?? [], service.image, cluster?.nodes).slice(0, MAX_OLDER_IMAGES)
   // Store the action when the user chooses an image. If it were rebuilt on each render, `from` would always
   // match the running image, and a change by someone else would go undetected.
   const form = useFormState<{ image: string; actions: readonly [ActionInput] }>({

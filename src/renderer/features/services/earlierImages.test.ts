@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { findEarlierImages } from './earlierImages.ts'
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
 
 const update = (day: number, attributes: Record<string, string>): SwarmEvent => ({
   id: String(day),
@@ -32,4 +33,13 @@ it('lists the images older than the one that a rollback restores', () => {
 it('lists the previous image if the last update did not change the image', () => {
   const scaled = update(3, { 'replicas.old': '1', 'replicas.new': '2' })
   expect(images([image(1, 1, 2), scaled], 'web:2')).toEqual(['web:1'])
+})
+
+it('omits a build that no node has', () => {
+  const build = (id: string) => `127.0.0.1:47271/shop_build@sha256:${id.repeat(64)}`
+  const events = ['a', 'b', 'c'].map((id, day) =>
+    update(day + 1, { 'image.old': build(id), 'image.new': '' }),
+  )
+  const nodes = [{ labels: { [parseBuiltImage(build('a'))?.label ?? '']: 'true' } }]
+  expect(findEarlierImages(events, build('d'), nodes).map((each) => each.image)).toEqual([build('a')])
 })

@@ -1,4 +1,6 @@
 // Finds the images that a service ran before, based on its recorded update events.
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 
 export interface EarlierImage {
@@ -8,11 +10,15 @@ export interface EarlierImage {
 }
 
 /**
- * Returns the service's earlier images, newest first and without duplicates. Omits the current image and
- * the image that a normal rollback restores.
+ * Returns the service's earlier images, newest first and without duplicates. Omits the current image, the
+ * image that a normal rollback restores, and the builds that no node has.
  * @param events the service's events, oldest first
  */
-export function findEarlierImages(events: readonly SwarmEvent[], current: string): readonly EarlierImage[] {
+export function findEarlierImages(
+  events: readonly SwarmEvent[],
+  current: string,
+  nodes: ReadonlyArray<Pick<SwarmNode, 'labels'>> = [],
+): readonly EarlierImage[] {
   const updates = events
     .filter(({ type, action, attributes, changes = [] }) => {
       const isChange = changes.length > 0 || 'image.new' in attributes || 'replicas.new' in attributes
@@ -24,7 +30,9 @@ export function findEarlierImages(events: readonly SwarmEvent[], current: string
   for (const { at, attributes } of updates) {
     const image = attributes['image.old']
     if (image === undefined || image === current || image === previousImage || found.has(image)) continue
-    found.set(image, { image, until: at })
+    const label = parseBuiltImage(image)?.label
+    if (label === undefined || nodes.some(({ labels }) => label in labels))
+      found.set(image, { image, until: at })
   }
   return [...found.values()]
 }

@@ -36,15 +36,7 @@ export async function pruneLocalImages(
     const isObsolete = (label: string): boolean =>
       label.startsWith(versionLabelKey(name, '')) && !retained.labels.has(label)
     try {
-      if (Object.keys(node.labels).some(isObsolete)) {
-        const apply = ({ Spec: spec }: Parameters<Parameters<typeof changeNode>[2]>[0]) => ({
-          ...spec,
-          Labels: Object.fromEntries(
-            Object.entries(spec.Labels ?? {}).filter(([label]) => !isObsolete(label)),
-          ),
-        })
-        await changeNode(engine, node.id, apply, signal)
-      }
+      await removeImageLabels(engine, node, isObsolete, signal)
       await removeImages(await (await tools.nodeHost(node.id, signal)).engine(signal), retained, signal)
     } catch {
       signal.throwIfAborted()
@@ -57,6 +49,20 @@ export async function pruneLocalImages(
     pruneNode,
   )
   return failedHosts
+}
+
+export async function removeImageLabels(
+  engine: Engine,
+  node: SwarmNode,
+  isObsolete: (label: string) => boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!Object.keys(node.labels).some(isObsolete)) return
+  const apply: Parameters<typeof changeNode>[2] = ({ Spec: spec }) => ({
+    ...spec,
+    Labels: Object.fromEntries(Object.entries(spec.Labels ?? {}).filter(([label]) => !isObsolete(label))),
+  })
+  await changeNode(engine, node.id, apply, signal)
 }
 
 async function removeImages(engine: Engine, retained: RetainedImages, signal: AbortSignal): Promise<void> {
