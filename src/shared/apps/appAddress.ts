@@ -9,7 +9,9 @@ const headerValue = z
 
 export const appAddress = z.object({
   /** Links to the app use the first domain. If the list is empty, Traefik does not route to the app. */
-  domains: z.array(domainName.min(1, 'Enter a domain, such as shop.example.com.')).max(20),
+  domains: z
+    .array(domainName.min(1, 'Enter a domain, such as shop.example.com.'))
+    .max(20, 'A service can have at most 20 domains.'),
   /** A path prefix. Empty matches all requests. */
   path: z
     .string()

@@ -145,3 +145,9 @@ describe('a service with a local volume on a lost node', () => {
     expect(remedies.map(({ button }) => button.does)).not.toContainEqual({ open: 'restore', name: 'db' })
   })
 })
+
+it('advises a deploy instead of a label after an interrupted copy of container files', () => {
+  const held = sampleService({ stack: 'shop', constraints: ['node.labels.swarmdeck.copying-files==true'] })
+  const { remedies } = explainPlacement(held, nodes, [], new Map())
+  expect(remedies.map(({ title }) => title)).toEqual(['If no deploy is running, deploy shop again'])
+})

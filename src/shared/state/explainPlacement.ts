@@ -23,6 +23,7 @@ import {
 import { formatPreciseBytes } from '../text/units.ts'
 import { comparePlatforms } from '../swarm/platforms.ts'
 import { constraintFor } from '../swarm/nodeIdentity.ts'
+import { HOLD_CONSTRAINT } from '../model/swarm/stoppedService.ts'
 
 export interface PlacementRow {
   readonly node: SwarmNode
@@ -94,6 +95,7 @@ export function explainPlacement(
     (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
   const specific =
+    explainHold(service) ??
     explainRejoin(service, nodes) ??
     explainStuckTask(service, sorted) ??
     explainMissingImage(service, sorted, services) ??
@@ -146,6 +148,16 @@ function findFormerMatch({ constraints, reason }: Service, nodes: readonly Swarm
     .find(({ node, old }) =>
       meetsConstraints({ ...node, id: old.id, labels: { ...old.labels, ...node.labels } }, constraints),
     )
+}
+
+function explainHold({ constraints, stack }: Service): Explanation | null {
+  if (stack === null || !constraints.includes(HOLD_CONSTRAINT)) return null
+  const remedy: PlacementRemedy = {
+    title: `If no deploy is running, deploy ${stack} again`,
+    detail: 'The deploy finishes the copy, and starts the service.',
+    button: { label: `Open ${stack}`, does: { open: 'stack', name: stack } },
+  }
+  return { cause: 'a deploy stopped the service to copy its files', remedies: [remedy] }
 }
 
 /** Explains constraints that only the old entry of a server meets. */

@@ -5,6 +5,12 @@ export const domainName = z
   .string()
   .trim()
   .toLowerCase()
+  // DNS and Traefik need the `xn--` form of an international name.
+  .overwrite((name) =>
+    /^[\p{L}\p{M}\d.-]+$/u.test(name) && /\P{ASCII}/u.test(name)
+      ? (URL.parse(`http://${name}`)?.hostname ?? name)
+      : name,
+  )
   .regex(
     /^(?:[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)+)?$/,
     'Enter a domain, such as shop.example.com.',

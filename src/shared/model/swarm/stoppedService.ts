@@ -3,6 +3,8 @@ import { runsToCompletion, STOPPED_LABEL, type Service } from './service.ts'
 
 /** Stops a global service, which has no replica count. No node has this label. */
 export const STOPPED_CONSTRAINT = 'node.labels.swarmdeck.stopped==true'
+/** Keeps a service stopped while a deploy copies its containers' files. */
+export const HOLD_CONSTRAINT = 'node.labels.swarmdeck.copying-files==true'
 
 /** The label alone is not enough, because `docker service scale` starts a service without removing it. */
 export const isStopped = ({

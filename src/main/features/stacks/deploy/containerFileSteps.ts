@@ -13,8 +13,8 @@ import { runsOnce } from '../model/readStartOrder.ts'
 import { copyContainerFiles, type FileOrigins } from './copyContainerFiles.ts'
 import type { DeployRun } from './deploySteps.ts'
 import type { StepsPhase } from './runPhases.ts'
+import { HOLD_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
 
-const HOLD_CONSTRAINT = 'node.labels.swarmdeck.copying-files==true'
 const STOP_ALL = { Parallelism: 0, Order: 'stop-first', FailureAction: 'continue' }
 const STOP_TIMEOUT_MS = 10 * 60_000
 
