@@ -48,6 +48,15 @@ test('a job succeeds when all of its tasks have completed', () => {
   expect(check(both)).toMatchObject({ state: 'converged', exitCode: 0 })
 })
 
+test.each([
+  ['is down', task('a', 'running', { nodeId: 'n3', desiredState: 'shutdown' }), 'failed'],
+  ['has returned', task('a', 'shutdown', { desiredState: 'shutdown' }), 'failed'],
+  ['is still stopping it', task('a', 'running', { desiredState: 'shutdown' }), 'running'],
+])('a migration was shut down, and its node %s', (_, lost, state) => {
+  const check = follow({ mode: { kind: 'replicated', replicas: 1 }, restart: 'none' })
+  expect([check([lost]).state, check([lost], 20_000).state]).toEqual(['running', state])
+})
+
 test('a job with 0 replicas has nothing to wait for', () => {
   expect(follow({ mode: { kind: 'replicated-job', total: 0, concurrent: 0 } })([]).state).toBe('converged')
 })

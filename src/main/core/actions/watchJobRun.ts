@@ -100,8 +100,17 @@ export class JobRun {
         )
     }
 
-    if (service.update.state === 'paused' && nowMs - (this.#abandonedSince ?? nowMs) >= ABANDONED_AFTER_MS)
+    const isAbandoned = nowMs - (this.#abandonedSince ?? nowMs) >= ABANDONED_AFTER_MS
+    if (service.update.state === 'paused' && isAbandoned)
       return end('paused', `The job is incomplete: ${EARLY_EXIT.cause}. ${EARLY_EXIT.remedy}`)
+    // Docker shuts down the task of a node that is cut off or drained, and does not replace it.
+    const lost = tasks.filter((task) => task.desiredState === 'shutdown' && !done.has(getSlotKey(task)))
+    const isStopping = reachable.some(({ phase }) => phase === 'stopping')
+    if (isAbandoned && !isStopping && lost.length > 0 && service.restart === 'none' && !isJob(service))
+      return end(
+        'failed',
+        `The job has no result, because Swarm shut down its task${onNodes(lost, nodes)}. Check the node, and what the job has changed, before you run it again`,
+      )
 
     const isRunning = running.length > 0
     const idleMs = this.#stall.check(isRunning ? null : `${done.size}/${this.#failed.size}`, nowMs, reachable)

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { trackRequestedSpec } from './requestedSpec.ts'
 import { followUnchanged, watchServiceUpdate } from './watchServiceUpdate.ts'
+import { noHistory } from '../state/read/services.ts'
 
 test('ignores an outdated spec from a new leader, but reports a newer one as a concurrent change', async () => {
   let service = {}
@@ -90,5 +91,25 @@ test.for([true, false])(
 
     expect([state, evidence]).toEqual(['rolledBack', withEvidence ? 'web | no key' : undefined])
     expect(detail).not.toContain('no key')
+  },
+)
+
+test.for([
+  [true, true, 'failed'],
+  [true, false, 'converged'],
+  [false, true, 'converged'],
+] as const)(
+  'interrupted: %s, container not healthy yet: %s, so the update has %s',
+  async ([isCut, isStarting, state]) => {
+    const task = { ID: 't', ServiceID: 'web', Slot: 1, DesiredState: 'running', Status: { State: 'running' } }
+    const service = stoppedService(1, 'completed', { Replicated: { Replicas: 1 } })
+    const fake = await fakeEngine(({ path }) => ({ body: path === '/tasks' ? [task] : service }))
+    onTestFinished(() => fake.close())
+    const poller = watchServiceUpdate('web', false)
+    if (isCut) poller.resume()
+    const history = { ...noHistory, isStarting: async () => isStarting }
+    expect((await poller.poll(fake.engine, new Map(), new AbortController().signal, history)).state).toBe(
+      state,
+    )
   },
 )

@@ -93,8 +93,11 @@ export function watchServiceUpdate(
   const timeoutMs = Infinity
   let requested: RequestedSpec | undefined
   let latestVersion = replacedVersion + 1
+  /** The tasks whose container was inspected. Null until the connection was interrupted. */
+  let inspected: Set<string> | null = null
   return {
     resume: () => {
+      inspected ??= new Set()
       convergence.resume(Date.now())
       job.resume(Date.now())
     },
@@ -134,6 +137,13 @@ export function watchServiceUpdate(
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
         const output = await readJobOutput(engine, tasks, run.state === 'failed', signal)
         return { ...run, log: [...run.log, ...output], ...(run.state === 'failed' && toEvidence(output)) }
+      }
+      // If the leader changes while a task starts, Docker skips the wait for its health check, and never publishes it.
+      const running = tasks.filter(({ id, phase }) => phase === 'running' && inspected?.has(id) === false)
+      for (const { id } of running) inspected?.add(id)
+      if ((await Promise.all(running.map(async (task) => history.isStarting?.(task)))).includes(true)) {
+        const detail = `After an interruption of the swarm, Docker reported a task as running before it was healthy, so it may get no traffic. Restart ${service.name}`
+        return { state: 'failed', progress: null, detail, log: [detail] }
       }
       const policy = raw.Spec.UpdateConfig
       const status = convergence.check({

@@ -136,6 +136,10 @@ export class ClusterFeed {
     return this.#inspector?.correct(service, tasks, waitMs) ?? tasks
   }
 
+  async isStarting(task: Task): Promise<boolean> {
+    return this.#inspector?.isStarting(task) ?? false
+  }
+
   /** Returns an unsubscribe function. */
   onChange(listener: () => void): () => void {
     return this.#store.onChange(listener)

@@ -21,12 +21,16 @@ const MAX_LOG_LINES = 10
 const DEFAULT_RETRIES = 3
 const KILLED = 137
 
-/** `State.Health.Status` is of no use here, because Docker sets it to `unhealthy` when any container stops. */
+/** Docker sets `State.Health.Status` to `unhealthy` when any container stops. */
 const containerRecord = z.object({
   Config: z.object({ Healthcheck: z.object({ Retries: numberOrZero }).nullish() }).nullish(),
   State: z.object({
     Health: z
-      .object({ FailingStreak: numberOrZero, Log: list(z.object({ ExitCode: numberOrZero, Output: text })) })
+      .object({
+        Status: text,
+        FailingStreak: numberOrZero,
+        Log: list(z.object({ ExitCode: numberOrZero, Output: text })),
+      })
       .nullish(),
   }),
 })
@@ -70,6 +74,18 @@ export class HealthCheckInspector {
       const correction = this.#inspections.get(task.id)?.correction
       return correction ? { ...task, ...correction } : task
     })
+  }
+
+  /** Whether the task's container has yet to pass its first health check. False if that is unknown. */
+  async isStarting({ nodeId, containerId, name }: Task): Promise<boolean> {
+    const signal = abortAfter(INSPECT_TIMEOUT_MS)
+    const container = await this.#deps
+      .nodeEngine(nodeId ?? '', signal)
+      .then((engine) =>
+        inspectContainer(engine, containerId ?? '', signal, { about: `container of ${name}` }),
+      )
+      .catch(() => null)
+    return containerRecord.safeParse(container).data?.State.Health?.Status === 'starting'
   }
 
   #start(service: Service, task: Task): Inspection {

@@ -23,6 +23,7 @@ export interface FeedHistory {
   now(): number
   /** Marks the tasks that their health check stopped as failed. See `HealthCheckInspector`. */
   correctTasks(service: Service, tasks: readonly Task[]): Promise<readonly Task[]>
+  isStarting?(task: Task): Promise<boolean>
 }
 export const noHistory: FeedHistory = {
   exits: () => noExits,

@@ -20,6 +20,7 @@ import { retryUntilPortFree } from '../startOrder/movePublishedPort.ts'
 import { recreateNetworks } from './recreateNetworks.ts'
 import { stoppedBeforeResponse } from './requestLog.ts'
 import { getCredentialSource } from '../model/serviceRegistryCredentials.ts'
+import { describeKilledTasks } from './killedTasks.ts'
 
 const RESULT_POLL_MS = 100
 /** Another service of the deploy may still free a port or resources within this time. */
@@ -164,7 +165,7 @@ export const waitForExitStep = ({ id, name }: LiveService): Step => ({
 
 /** Adds the service's name to each log line, and records what the service is waiting for. */
 function watchService(
-  { order, read, waitReasons }: DeployRun,
+  { order, read, waitReasons, pending, tools }: DeployRun,
   name: string,
   id: string,
   isRollback: boolean,
@@ -182,6 +183,9 @@ function watchService(
       const progress = await poller.poll(...context)
       if (progress.state === 'running') waitReasons.set(name, progress.detail)
       else waitReasons.delete(name)
+      const service = progress.state === 'converged' && pending.services.find((each) => each.name === name)
+      const text = service && (await describeKilledTasks(service, context[0], context[2]))
+      if (text) tools.addAdvice?.({ text })
       return { ...progress, log: progress.log.map((line) => `${name}: ${line}`) }
     },
   }
