@@ -96,9 +96,9 @@ async function cleanNode(
   }
   // A build's label says that the node has it, and so that a rollback can use it.
   const lost = removed.flatMap(({ references = [] }) =>
-    references.map((each) => parseBuiltImage(each)?.label),
+    references.flatMap((each) => parseBuiltImage(each)?.label ?? []),
   )
-  await removeImageLabels(deps.engine, node, (label) => lost.includes(label), signal)
+  if (lost.length > 0) await removeImageLabels(deps.engine, node, (label) => lost.includes(label), signal)
   const bytes = removed.reduce((sum, each) => sum + each.bytes, 0)
   const keptNote = keptNames.length === 0 ? '' : `; kept ${formatList(keptNames)} (now in use)`
   return {
