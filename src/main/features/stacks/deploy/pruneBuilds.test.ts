@@ -64,10 +64,10 @@ async function prune(histories: Record<string, StoredRevision[]>, running: Recor
   return all.filter((number) => fake.changes().includes(`DELETE /images/${image(number)}`))
 }
 
-test('keeps the last good release, however many deploys failed after it', async () => {
+test('keeps the good releases, however many deploys failed after them', async () => {
   const failures = [8, 7, 6, 5, 4, 3].map((number) => revision(number, 'failed'))
   const history = [revision(9, 'running'), ...failures, revision(2), revision(1)]
-  expect(await prune({ 'my-app': history })).toEqual([1, 3, 4])
+  expect(await prune({ 'my-app': history })).toEqual([3, 4])
 })
 
 test('keeps the images of running services, and of stacks that share the repository', async () => {

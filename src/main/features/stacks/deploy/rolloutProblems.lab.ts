@@ -61,12 +61,18 @@ test('an update fails if a new leader lets an unhealthy task run', options, asyn
   })
   const project = createProjectFolder('shop', toFiles(0), labTerminal(lab))
   expect((await project.run('up')).code).toBe(0)
-  project.write(toFiles(90))
+  project.write(toFiles(45))
   const update = project.run('up')
   const readTasks = () => lab.exec('node2', 'docker', 'service', 'ps', 'shop_web')
   await expect.poll(readTasks, { timeout: 60_000 }).toContain('Starting')
   await lab.lab('kill', 'node1')
   await lab.lab('start', 'node1')
   const { code, out, err } = await update
-  expect([code, out + err]).toEqual([1, expect.stringContaining('Restart shop_web')])
+  expect([code, out + err]).toEqual([1, expect.stringContaining('Restart web')])
+
+  const lookUp = async () => (await project.run('exec -T web ping -c1 -W1 shop_web')).out
+  await expect.poll(() => lab.exec('node2', 'docker', 'ps'), { timeout: 60_000 }).toContain('(healthy)')
+  expect(await lookUp()).not.toContain('PING')
+  await lab.exec('node2', 'docker', 'service', 'update', '--force', '-q', 'shop_web')
+  expect(await lookUp()).toContain('PING')
 })
