@@ -59,6 +59,7 @@ export const digestManifest = (manifest: Manifest): string =>
   ).slice(0, 8)
 
 type Which = 'all' | 'tracked'
+type Files = { readonly manifest: Manifest }
 
 const listModes = ({ modes = [] }: MountListing, which: Which) =>
   modes.filter(({ isTracked }) => isTracked || which === 'all')
@@ -77,8 +78,8 @@ export function digestMount(mounted: MountedFiles, folder: string, which: Which)
 }
 
 /** Marks the executable files, and replaces the files that were read through a link with that link. */
-export function applyModes(content: Manifest, listing: MountListing, folder: string, which: Which): Manifest {
-  const manifest = new Map(content)
+export function withModes<T extends Files>(files: T, listing: MountListing, folder: string, which: Which): T {
+  const manifest = new Map(files.manifest)
   for (const { path, link } of listModes(listing, which)) {
     const name = pathInFolder(path, folder) || posix.basename(folder)
     const file = manifest.get(name)
@@ -87,5 +88,5 @@ export function applyModes(content: Manifest, listing: MountListing, folder: str
       manifest.set(name, toLinkVersion(link))
     } else if (file && file.link === undefined) manifest.set(name, { ...file, isExecutable: true })
   }
-  return manifest
+  return { ...files, manifest }
 }

@@ -1,4 +1,5 @@
 // Lists the files of a mounted folder without reading them, and asks Git which of them it tracks.
+import { existsSync, statSync } from 'node:fs'
 import { readdir, readlink, stat } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import type { MountListing } from '../../../../shared/model/swarm/stack.ts'
@@ -88,7 +89,7 @@ export function createMountLister(
       const target = type.isLink ? await stat(realPath) : null
       if (target?.isFile() ?? type.isFile) {
         contents[group].push({ name, realPath })
-        if (executables?.has(realPath) ?? (await hasExecutableBit(realPath))) contents.modes.push(mode)
+        if (executables?.has(realPath) ?? hasExecutableBit(realPath)) contents.modes.push(mode)
       }
       if (!(target?.isDirectory() ?? type.isFolder)) continue
       const entries = await readdir(realPath, { withFileTypes: true }).catch(() => null)
@@ -114,8 +115,8 @@ export function createMountLister(
 const staysInside = (name: string, link: string): boolean =>
   !isAbsoluteLocalPath(link) && !/^\.\.(\/|$)/.test(posix.join(name, '..', link))
 
-const hasExecutableBit = async (path: string): Promise<boolean> =>
-  (((await stat(path).catch(() => null))?.mode ?? 0) & 0o100) !== 0
+/** For many files, the synchronous functions need a fraction of the time. */
+const hasExecutableBit = (path: string): boolean => existsSync(path) && (statSync(path).mode & 0o100) !== 0
 
 /** With sudo, the repository belongs to another user. Listing its files runs none of its programs. */
 const readGit = (folder: string, args: readonly string[], signal: AbortSignal): Promise<string> =>

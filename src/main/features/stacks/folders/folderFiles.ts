@@ -4,8 +4,8 @@ import { realpath, stat } from 'node:fs/promises'
 import { dirname, parse, resolve } from 'node:path'
 import type { Caller } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { MountListing, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { applyModes, toManifest, type Manifest } from '../../../core/compose/folderManifest.ts'
+import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { toManifest, type Manifest } from '../../../core/compose/folderManifest.ts'
 import type { TarEntry } from '../../../core/docker/tar.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
@@ -54,16 +54,6 @@ export function fromStackFiles(files: readonly StackFile[]): FolderFiles {
   }
   return { manifest: toManifest(files), open: (_, work) => work(read) }
 }
-
-export const withModes = (
-  files: FolderFiles,
-  listing: MountListing,
-  folder: string,
-  which: 'all' | 'tracked',
-): FolderFiles => ({
-  ...files,
-  manifest: applyModes(files.manifest, listing, folder, which),
-})
 
 export const withoutFiles = (files: FolderFiles, isLeftOut: (path: string) => boolean): FolderFiles => ({
   ...files,

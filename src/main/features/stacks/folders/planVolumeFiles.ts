@@ -1,7 +1,7 @@
 // If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
 import { isBuildConstraint, parseBuiltImage } from '../../../../shared/apps/localImages.ts'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import { fromStackFiles, isSmall, withModes, withoutFiles, type FolderFiles } from './folderFiles.ts'
+import { fromStackFiles, isSmall, withoutFiles, type FolderFiles } from './folderFiles.ts'
 import type { ProjectFolder } from './readProjectFolders.ts'
 import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
@@ -9,6 +9,7 @@ import type { PlanFinding, PlanItem, StackSource } from '../../../../shared/mode
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import type { ProposedService } from '../../../core/actions/proposal.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import { withModes } from '../../../core/compose/folderManifest.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { inFolder, hasFolderContent, pathInFolder } from '../../../core/compose/mountedFiles.ts'
 import { runsOnce } from '../model/readStartOrder.ts'

@@ -7,7 +7,7 @@ import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
 import { listMounts } from '../../../../shared/services/serviceSettings.ts'
 import { digestFiles, findCopyDigest } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
-import { digestMount } from '../../../core/compose/folderManifest.ts'
+import { digestMount, withModes } from '../../../core/compose/folderManifest.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
 import {
   inFolder,
@@ -17,7 +17,7 @@ import {
   withoutModes,
   type MountedFiles,
 } from '../../../core/compose/mountedFiles.ts'
-import { fromStackFiles, openLargeFolder, withModes, withoutFiles, type FolderFiles } from './folderFiles.ts'
+import { fromStackFiles, openLargeFolder, withoutFiles, type FolderFiles } from './folderFiles.ts'
 import { listUpdatedFolders } from './updatedFolders.ts'
 
 export interface ProjectFolder extends MountedFiles {
