@@ -15,8 +15,10 @@ export function selectKeptRevisions(history: readonly StoredRevision[]): StoredR
   // A detached deploy records no result, so only the next revision shows whether it ran.
   const proof =
     previous && previous.revision.outcome !== 'converged' && history[history.indexOf(previous) - 1]
-  const succeeded = history.filter(({ revision }) => ['converged', 'detached'].includes(revision.outcome))
-  const newestPerCode = [...Map.groupBy(succeeded, describeCode).values()].map(([newest]) => newest)
+  const usable = history.filter(({ revision }) =>
+    ['converged', 'detached', 'running'].includes(revision.outcome),
+  )
+  const newestPerCode = [...Map.groupBy(usable, describeCode).values()].map(([newest]) => newest)
   const kept = new Set([lastSuccess, previous, proof, ...newestPerCode.slice(0, NEWEST_COUNT)])
   return history.filter((each, index) => index < NEWEST_COUNT || kept.has(each))
 }
