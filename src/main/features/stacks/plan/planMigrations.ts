@@ -79,7 +79,7 @@ function withoutRun(
 ): ComparedService {
   const { name, live } = service
   // In a rollback, 0 replicas end the alert of a failed migration, and the next deploy runs it again.
-  const isKept = live !== null && lastRun !== 'failed'
+  const isKept = live !== null && (lastRun !== 'failed' || findLastRun(live.spec, []) !== null)
   const spec = isKept ? toStartedSpec(live.spec) : withPath(service.spec, REPLICAS, 0)
   const context = { networks: networkNames(swarm.networks), tasks: new Map(), nodes: 0 }
   const idle = planService(name, spec, live, undefined, context, false, false)

@@ -462,6 +462,7 @@ describe('a restore from a backup', () => {
     expect([(await rebuild('again')).state, await stack.countRuns()]).toEqual(['converged', 0])
     await stack.expectOrder('db', 'web')
     expect([await stack.drift(), await stack.changes(app('1'))]).toEqual([[], ['update again_migrate']])
+    await expectSettled(demo)
   })
 
   it('does not create the dependents of a failed service', async () => {
