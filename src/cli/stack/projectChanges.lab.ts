@@ -18,6 +18,7 @@ import { openDestination } from '../../testing/backups/labDestination.ts'
 import { libraryFiles, siteFiles } from '../../testing/compose/siteProject.ts'
 import { connectTestApp, formatOperation } from '../../testing/lab/labApp.ts'
 import type { ActionInput } from '../../shared/actions/index.ts'
+import type { StackRevision } from '../../shared/model/swarm/stack.ts'
 import { createProjectFolder, labTerminal, type Files } from '../../testing/stacks/projectFolder.ts'
 import { TestRepository } from '../../testing/stacks/repositoryFixture.ts'
 
@@ -205,7 +206,11 @@ const SITE_KINDS = [
   'rollback',
   'move',
   'restore',
+  'failed migration',
+  'free space',
 ] as const
+/** The migration's log is in the volume, but the site does not list it. */
+const MIGRATION = 'echo run >>/site/cgi-bin/runs; [ ! -e /site/broken ]\n'
 
 test.skipIf(!canStartLab)(
   `a mounted folder follows its commits like a clone, through ${CHANGES} changes`,
@@ -227,7 +232,7 @@ test.skipIf(!canStartLab)(
     const terminal = labTerminal(lab, [1, 2])
     const project = createProjectFolder(
       'site',
-      { ...siteFiles('${PORT:-8080}'), ...libraryFiles(600, 'lib') },
+      { ...siteFiles('${PORT:-8080}'), ...libraryFiles(600, 'lib'), 'www/migrate.sh': MIGRATION },
       terminal,
     )
     const colleague = createProjectFolder('site', siteFiles('8080'), terminal)
@@ -281,8 +286,24 @@ test.skipIf(!canStartLab)(
       )
     const onBothSites = (query: string) => Promise.all([8080, 9080].map((port) => request(port, query)))
 
-    let uploads = 0
-    let conflicts = 0
+    const findNode = () =>
+      sh('node1', 'docker service ps site_web -f desired-state=running --format {{.Node}}')
+    const listLive = async () => {
+      const { out } = await colleague.run('status site --json')
+      const revisions: StackRevision[] = JSON.parse(out).revisions
+      return revisions.map((each) => `${each.live} ${each.commit}`)
+    }
+
+    let [uploads, conflicts, migrations] = [0, 0, 0]
+    async function check(step: string) {
+      const [ours, expected] = await onBothSites(`upload=${uploads++}.txt`)
+      expect(ours, step).toBe(expected)
+      expect(ours?.match(/uploads\/\d/g), step).toHaveLength(uploads)
+      expect(await listLive(), step).toEqual([`all ${await inClone('git rev-parse HEAD')}`])
+      expect(await countMigrations(), step).toBe(migrations)
+    }
+    const countMigrations = async () =>
+      Number(await sh(await findNode(), 'wc -l </var/lib/docker/volumes/site_www/_data/cgi-bin/runs'))
     /** Git's refusal to overwrite a changed file shows which deploys must be refused. */
     async function deploy(step: string, run: (flags: string) => ReturnType<typeof project.run>, git: string) {
       const refusal = await inClone(`{ ${git}; } 2>&1 || true`)
@@ -300,44 +321,65 @@ test.skipIf(!canStartLab)(
       expect(result.out + result.err, step).not.toMatch(/Warning: (?!.*ip_vs)/)
       await inClone('chown -R 1000:1000 www; PORT=9080 docker compose up -d 2>&1')
       await expect.poll(() => request(9080)).not.toBe('')
-      const [ours, expected] = await onBothSites(`upload=${uploads++}.txt`)
-      expect(ours, `${step}\n${result.out}${result.err}`).toBe(expected)
-      expect(ours?.match(/uploads\/\d/g)).toHaveLength(uploads)
+      if (conflicts % 2 === 1 && files.length > 0)
+        expect(
+          await sh(await findNode(), 'cat /var/lib/docker/volumes/site_www_replaced/_data/*/index.html'),
+        ).toContain('edited by the app')
+      await check(`${step}\n${result.out}${result.err}`)
     }
     const releases: string[] = []
-    async function up(step: string) {
-      await deploy(step, (flags) => project.run(`up${flags}`), pull())
+    async function up(step: string, ...args: string[]) {
+      if (releases.at(-1) !== commit) migrations += 1
+      await deploy(step, (flags) => project.run([...`up${flags}`.split(' '), ...args]), pull())
       if (releases.at(-1) !== commit) releases.push(commit)
     }
     const change = (files: Readonly<Record<string, string | null>>) =>
       (commit = repository.commit('Change', files))
-    await up('the first deploy')
+    await up('the first deploy', '--before', 'web=sh /site/migrate.sh')
 
-    let [page, isRolledBack] = [0, false]
+    /** A rollback returns to the live version after a failed deploy, and after another rollback. */
+    let [page, staysLive] = [0, false]
     for (const [index, kind] of shuffleKinds(SITE_KINDS).entries()) {
       const number = index + 1
       const step = `seed ${SEED}, change ${number} (${kind})`
       const indexPage = { 'www/index.html': `index ${number}\n` }
       const oldPage = `www/pages/${page}/page.html`
-      if (kind === 'rollback' && !isRolledBack && releases.length > 1) {
-        const target = releases.at(-2) ?? ''
+      if (kind === 'rollback' && (staysLive || releases.length > 1)) {
+        const target = releases.at(staysLive ? -1 : -2) ?? ''
         await deploy(step, (flags) => colleague.run(`rollback${flags}`), `git checkout -q ${target}`)
-        releases.push(target)
-        isRolledBack = true
+        if (!staysLive) releases.push(target)
+        staysLive = true
         continue
       }
-      if (kind === 'move') {
-        const current = await sh(
-          'node1',
-          'docker service ps site_web -f desired-state=running --format {{.Node}}',
+      if (kind === 'move' || kind === 'free space') {
+        const node = (await findNode()) === 'node1' ? 'node2' : 'node1'
+        const everything = { volumes: true, typedName: 'volumes', uncertain: true, keepHours: 0 }
+        await succeed(
+          kind === 'move'
+            ? { kind: 'service.move', service: 'site_web', node }
+            : { kind: 'image.prune', nodes: ['*'], ...everything },
         )
-        await succeed({
-          kind: 'service.move',
-          service: 'site_web',
-          node: current === 'node1' ? 'node2' : 'node1',
+        await check(step)
+        continue
+      }
+      if (kind === 'failed migration') {
+        await onBothSites('edit=index.html')
+        const text = readFileSync(join(project.folder, oldPage), 'utf8')
+        change({
+          ...indexPage,
+          [oldPage]: null,
+          'www/lib/2/2.php': `broken ${number}\n`,
+          'www/broken': 'yes\n',
         })
-        // The next change may be a rollback, whose files are on the other node.
-        expect(await request(8080), step).toBe(await request(9080))
+        const { code, out, err } = await project.run('up --replace-file www/index.html')
+        expect([code, err], `${step}\n${out}`).toEqual([
+          1,
+          expect.stringContaining('The previous files of www are back'),
+        ])
+        migrations += 1
+        await check(`${step}\n${out}${err}`)
+        change({ [oldPage]: text, 'www/broken': null })
+        staysLive = true
         continue
       }
       if (kind === 'delete' || kind === 'rename') {
@@ -362,10 +404,7 @@ test.skipIf(!canStartLab)(
           stdio: 'ignore',
         })
         const exit = once(command, 'exit')
-        const node = await sh(
-          'node1',
-          'docker service ps site_web -f desired-state=running --format {{.Node}}',
-        )
+        const node = await findNode()
         await sh(
           node,
           `timeout 120 sh -c 'until grep -qs "unfinished ${number}" /var/lib/docker/volumes/site_www/_data/lib/0/0.php /var/lib/docker/volumes/site_www/_data/lib/10/10.php; do sleep 0.02; done'
@@ -373,11 +412,21 @@ test.skipIf(!canStartLab)(
         )
         if (kind === 'killed command') command.kill('SIGKILL')
         expect((await exit)[0], step).not.toBe(0)
+        if (kind === 'killed helper') await check(step)
+        else {
+          const { code, out } = await project.run('status site')
+          expect([code, out], step).toEqual([
+            1,
+            expect.stringMatching(/site serves files of revision \d+, but/),
+          ])
+          expect(out, step).toContain(`is partly live: ${commit.slice(0, 7)}`)
+        }
         // The next commit undoes the changes that the volume got only in part.
         change({ ...libraryFiles(600, 'lib'), [`www/lib/after-${number}.php`]: 'new\n' })
       } else if (kind === 'restore') {
         await succeed({ kind: 'backup.create', sources: [], stack: 'site', destination: 'disk' })
         const copy = (await storage.listBackups('site_www')).at(-1)?.path ?? ''
+        const saved = migrations
         page = number
         change({ [oldPage]: null, ...pages(page), 'www/lib/1/1.php': `changed ${number}\n` })
         await up(step)
@@ -388,11 +437,14 @@ test.skipIf(!canStartLab)(
           name: 'site_www',
           into: { kind: 'inPlace' },
         })
+        expect(await countMigrations(), step).toBe(saved)
+        // The next deploy brings back the newer code, so it runs that code's migration.
+        migrations = saved + 1
         // The backup lacks the last upload.
         await inClone(`rm www/uploads/${--uploads}.txt`)
       } else change(indexPage)
       await up(step)
-      isRolledBack = false
+      staysLive = false
     }
 
     change({ 'www/last.html': 'last\n' })
@@ -405,9 +457,6 @@ test.skipIf(!canStartLab)(
       .filter(Boolean)
     expect(new Set(snapshots).size).toBeLessThanOrEqual(MAX_KEPT_VERSIONS)
     expect((await onAllNodes('docker ps -aq -f name=swarmdeck-')).trim()).toBe('')
-    expect(
-      await onAllNodes('cat /var/lib/docker/volumes/site_www_replaced/_data/*/index.html || true'),
-    ).toContain('edited by the app')
   },
 )
 

@@ -51,7 +51,7 @@ export const FINDING_KINDS = {
   updatePaused: { ongoing: 'idle', condition: 'a service update stopped' },
   deployIncomplete: {
     ongoing: 'busy',
-    condition: 'a deploy did not create all services',
+    condition: 'a deploy did not finish',
     noAlert: 'The user or the pipeline sees the deploy end, and “Deploy failed” reports a failure.',
   },
   diskFull: { ongoing: 'idle', condition: 'a disk is nearly full', noAlert: '“Disk filling” fires earlier.' },

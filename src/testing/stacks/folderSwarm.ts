@@ -15,7 +15,7 @@ import { readStackFolder } from '../../main/features/stacks/files/readStackFolde
 import { toTarEntries } from '../../main/features/stacks/folders/folderFiles.ts'
 import type { WithHelper } from '../../main/features/stacks/folders/folderHelper.ts'
 import { planFolders } from '../../main/features/stacks/plan/planFolders.ts'
-import { updateFolder } from '../../main/features/stacks/folders/updateFolder.ts'
+import { trackFolderUpdate } from '../../main/features/stacks/folders/revertFolder.ts'
 import { findDesiredVolumes } from '../../main/features/stacks/model/desiredVolumes.ts'
 import type { ComparedService } from '../../main/features/stacks/plan/planServices.ts'
 import type { LiveService } from '../../main/features/stacks/model/readLiveSwarm.ts'
@@ -36,6 +36,8 @@ interface DeployOptions {
   /** If true, the services keep their specs, as after Docker's rollback. */
   readonly fails?: boolean
   readonly afterPlan?: () => void
+  /** Runs after the update of the folders, which is then reverted. */
+  readonly failingMigration?: () => void
   readonly mayReadFolder?: boolean
   readonly isFromGit?: boolean
   /** If true, the revision's stored files are deployed as an edit instead of a rollback. */
@@ -96,6 +98,7 @@ export function createFolderSwarm(
     revision,
     fails,
     afterPlan,
+    failingMigration,
     mayReadFolder = true,
     isFromGit,
     isEdit,
@@ -174,8 +177,11 @@ export function createFolderSwarm(
         const archive = createTarStream(toTarEntries(content.manifest, content.manifest.keys(), read))
         execFileSync('tar', ['-xp', '-C', folder], { input: await buffer(archive) })
       })
-    for (const update of plan.updates) await updateFolder(update, withHelper, signal)
-    if (fails) return result
+    const updates = plan.updates.map((each) => trackFolderUpdate(each, withHelper, !!failingMigration))
+    for (const { apply } of updates) await apply(signal)
+    failingMigration?.()
+    if (failingMigration) for (const { revert } of updates) await revert(signal)
+    if (fails ?? failingMigration) return result
     history[0] = record('converged')
     live = services.map(({ name, spec }) => stub<LiveService>({ name, spec }))
     return result

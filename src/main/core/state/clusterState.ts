@@ -1,4 +1,5 @@
 // The live state of one cluster: an immutable snapshot that is replaced on each change.
+import type { Action } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterInfo, HealthReason } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
@@ -85,6 +86,13 @@ export interface UnfinishedDeploy {
   readonly notCreated: readonly string[]
   /** The revision that ran before it. */
   readonly replaces: number | undefined
+  /** Set if a service has a folder's files of a deploy that did not update it. */
+  readonly newFiles?: {
+    readonly revision: number
+    /** False once a migration or another service has started with them. */
+    readonly areUnused: boolean
+    readonly undo: Action | null
+  }
 }
 
 /** A node whose ID several servers use. */

@@ -1,4 +1,4 @@
-// Reports what an unfinished deploy left behind: a failed migration, or services that were never created.
+// Reports what an unfinished deploy left behind: a failed migration, new files, or services that were never created.
 import { isRunOnce } from '../../../../shared/model/swarm/service.ts'
 import { isStackStopped } from '../../../../shared/model/swarm/stoppedService.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
@@ -14,7 +14,7 @@ export function withDeployFindings(
   if (unfinishedDeploys.length === 0) return findings
   const byStack = Map.groupBy(services.values(), ({ stack }) => stack)
   const result = [...findings]
-  for (const { stack, revision, isRunning, changed, notCreated, replaces } of unfinishedDeploys) {
+  for (const { stack, revision, isRunning, changed, notCreated, replaces, newFiles } of unfinishedDeploys) {
     const members = byStack.get(stack) ?? []
     const exists = members.length > 0 || [...networks.values()].some((each) => each.stack === stack)
     if (!exists || isStackStopped(members)) continue
@@ -29,6 +29,7 @@ export function withDeployFindings(
       ({ kind, link }) => kind === 'serviceDegraded' && link?.id === migration?.id,
     )
     const failure = result[index]
+    const action = newFiles?.undo ? { label: 'Roll back', action: newFiles.undo } : null
     if (migration !== undefined && failure !== undefined) {
       const isServing =
         members.some(({ running }) => running > 0) &&
@@ -36,11 +37,31 @@ export function withDeployFindings(
       const text = [
         `migration ${migration.name} failed`,
         missing !== '' && `the deploy did not create ${missing}`,
-        replaces !== undefined && isServing && `revision ${replaces} is still running`,
+        newFiles
+          ? `the mounted files are still those of revision ${newFiles.revision}`
+          : replaces !== undefined && isServing && `revision ${replaces} is still running`,
       ]
       const remedy = failure.remedy ?? 'Read the migration’s log, fix the cause, and deploy again.'
-      result[index] = { ...failure, subject: stack, text: text.filter(Boolean).join('; '), remedy }
-    } else if (missing !== '')
+      result[index] = {
+        ...failure,
+        subject: stack,
+        text: text.filter(Boolean).join('; '),
+        remedy,
+        ...(action && { action }),
+      }
+    } else if (newFiles?.areUnused)
+      result.push(
+        finding({
+          kind: 'deployIncomplete',
+          subject: stack,
+          severity: 'degraded',
+          text: `${stack} serves files of revision ${newFiles.revision}, but its deploy did not finish`,
+          because: 'The services and the database schema may be older than these files',
+          remedy: `Deploy ${stack} again, or roll back.`,
+          action,
+        }),
+      )
+    else if (missing !== '')
       result.push(
         finding({
           kind: 'deployIncomplete',

@@ -1,13 +1,15 @@
 // Moves the files in a service's containers to its new volumes. Scaling down would delete the containers, so a
 // constraint that no node meets stops the tasks, from the copy until the service's update.
 import { AppError } from '../../../../shared/errors.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 import { withPath } from '../../../../shared/util/json.ts'
 import { retryRequest } from '../../../core/actions/retryRequest.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import { rawSpec } from '../../../core/state/read/rawService.ts'
+import { rawSpec, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { listTaskContainers, type PlannedProjectService, type TaskContainer } from '../../preflight/index.ts'
-import { updateServiceSpec } from '../../services/index.ts'
+import { summarizeSpec, updateServiceSpec } from '../../services/index.ts'
 import { constraintsOf, withConstraints } from '../../storage/index.ts'
 import { runsOnce } from '../model/readStartOrder.ts'
 import { copyContainerFiles, type FileOrigins } from './copyContainerFiles.ts'
@@ -18,6 +20,17 @@ import { HOLD_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.t
 const STOP_ALL = { Parallelism: 0, Order: 'stop-first', FailureAction: 'continue' }
 const STOP_TIMEOUT_MS = 10 * 60_000
 
+/** Adds the volumes that now have the service's files, and keeps the service on their node. */
+function withVolumes(spec: RawSpec, { after, copies = [] }: PlannedProjectService) {
+  const kept = listMounts(spec).filter(({ Target }) => !copies.some(({ mount }) => mount.Target === Target))
+  const mounts = [...kept, ...copies.map(({ mount }) => mount)]
+  const pins = summarizeSpec(after).constraints.filter((each) => !isImageConstraint(each))
+  const pinned = withConstraints(spec, [
+    ...new Set([...constraintsOf(spec).filter(isImageConstraint), ...pins]),
+  ])
+  return withPath(pinned, ['TaskTemplate', 'ContainerSpec', 'Mounts'], mounts)
+}
+
 export function createContainerFileSteps({ pending, tools }: DeployRun) {
   const planned: readonly PlannedProjectService[] = pending.projectServices ?? []
   // A migration's container must not take the name of the app's database.
@@ -25,18 +38,21 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     .filter(({ copies }) => copies?.length)
     .toSorted((a, b) => Number(runsOnce(a.after)) - Number(runsOnce(b.after)))
   const held = new Set<PlannedProjectService>()
+  const copied = new Set<PlannedProjectService>()
   const origins: FileOrigins = new Map()
 
   const setHold = (
     service: PlannedProjectService,
-    isHeld: boolean,
+    change: 'hold' | 'release' | 'releaseWithVolumes',
     ...[context, stop]: Parameters<Step['run']>
   ) =>
     retryRequest(context, stop, async (engine, signal) => {
+      const isHeld = change === 'hold'
       held.add(service)
       const apply: Parameters<typeof updateServiceSpec>[2]['apply'] = ({ Spec }) => {
         const own = constraintsOf(Spec).filter((each) => each !== HOLD_CONSTRAINT)
-        const spec = withConstraints(Spec, isHeld ? [...own, HOLD_CONSTRAINT] : own)
+        const released = withConstraints(Spec, isHeld ? [...own, HOLD_CONSTRAINT] : own)
+        const spec = change === 'releaseWithVolumes' ? withVolumes(released, service) : released
         return rawSpec.parse(
           withPath(spec, ['UpdateConfig'], isHeld ? STOP_ALL : service.before.UpdateConfig),
         )
@@ -65,7 +81,7 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     if (first.length > stopped.length) yield { detail: 'Stopping its tasks' }
     // A killed deploy leaves its constraint, which the service's update then removes.
     const isHeld = service.before.TaskTemplate?.Placement?.Constraints?.includes(HOLD_CONSTRAINT)
-    if (!isHeld && !runsOnce(service.before) && !(yield* setHold(service, true, context, stop)))
+    if (!isHeld && !runsOnce(service.before) && !(yield* setHold(service, 'hold', context, stop)))
       return { state: 'stopped' }
     const last = await waitUntil({
       read,
@@ -79,6 +95,8 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     const rest = new Map([...first, ...last].map((task) => [task.containerId, task]))
     for (const { containerId } of stopped) rest.delete(containerId)
     await copy([...rest.values()])
+    copied.add(service)
+    if (isHeld) held.add(service)
     return {
       state: 'done',
       detail: renamedCount > 0 ? 'Files whose name was taken are saved as from-ID.NAME' : '',
@@ -102,7 +120,8 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     title: `Let ${service.name} run again`,
     async *run(context, stop) {
       // The second update replaces the held spec as Docker's previous version.
-      for (const _ of [1, 2]) yield* setHold(service, false, context, stop)
+      for (const _ of [1, 2])
+        yield* setHold(service, copied.has(service) ? 'releaseWithVolumes' : 'release', context, stop)
       return { state: 'done', detail: '' }
     },
   })
@@ -118,7 +137,7 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     afterHold: (name: string, step: Step): Step => ({
       ...step,
       async *run(context, stop) {
-        for (const each of held) if (each.name === name) yield* setHold(each, false, context, stop)
+        for (const each of held) if (each.name === name) yield* setHold(each, 'release', context, stop)
         return yield* step.run(context, stop)
       },
     }),

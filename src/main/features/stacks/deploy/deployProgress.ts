@@ -37,12 +37,11 @@ export function describeOutcome(
   }
   // Docker rolls back only the service that failed, so the stack can be left with two versions.
   const rolledBack = list('Rolled back', 'rolledBack')
-  const versions = rolledBack && rolledBack + list('Still on the new version', 'converged')
-  const folders = new Set(pending.folderUpdates?.flatMap(({ folder, isFilled }) => (isFilled ? [] : folder)))
-  const files =
-    folders.size === 0
-      ? ''
-      : `. The new files of ${formatList([...folders])} stay in place until you roll back`
+  const hasFailedMigration = changed.some(
+    ({ name, spec }) => runsOnce(spec) && results.get(name)?.state === 'failed',
+  )
+  const versions =
+    rolledBack || hasFailedMigration ? rolledBack + list('Still on the new version', 'converged') : ''
   return {
     state,
     hasNodeFault: failures.length > 0 && failures.every((each) => each.hasNodeFault),
@@ -50,7 +49,7 @@ export function describeOutcome(
     detail:
       state === 'converged'
         ? describeSuccess(pending, changed.length)
-        : describeProgress(changed, progress) + versions + list('Not applied') + files,
+        : describeProgress(changed, progress) + versions + list('Not applied'),
   }
 }
 

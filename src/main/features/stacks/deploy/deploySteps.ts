@@ -5,8 +5,7 @@ import type { Step, StepsSummary } from '../../../core/actions/steps.ts'
 import { createBatchReader } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { toProxySteps } from '../domains/proxySetupStep.ts'
-import { bindHelper } from '../folders/folderHelper.ts'
-import { fillVolume, updateFolder } from '../folders/updateFolder.ts'
+import { fillVolume } from '../folders/updateFolder.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import type { DesiredObject } from '../model/desiredObjects.ts'
 import type { Replacement } from '../plan/replacement.ts'
@@ -18,6 +17,7 @@ import { confirmSpecs, explainDownServices } from './confirmSpecs.ts'
 import { createContainerFileSteps } from './containerFileSteps.ts'
 import { describeOutcome, describeProgress, type DeployProgress } from './deployProgress.ts'
 import { explainRemovals } from './explainRemovals.ts'
+import { createFolderPhase } from './folderPhase.ts'
 import { pruneBuilds } from './pruneBuilds.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
 import { removeUnused } from './removeUnused.ts'
@@ -37,7 +37,10 @@ export interface DeployRun extends DeployProgress {
   readonly pending: PendingPlan
   readonly tools: StackActionTools
   readonly callbacks: Partial<
-    Pick<DeployRecorder, 'onObject' | 'onCredentialsChange' | 'onService' | 'saveFingerprints'>
+    Pick<
+      DeployRecorder,
+      'onObject' | 'onCredentialsChange' | 'onService' | 'onFilesReverted' | 'saveFingerprints'
+    >
   >
   readonly order: ReturnType<typeof orderSteps>
   /** Receives the IDs of new secrets and configs. */
@@ -102,7 +105,7 @@ function listPhases(
   siteGuard: SiteGuard | undefined,
 ): Phase[] {
   const { pending, tools, order, requests } = run
-  const { plan, networks, objects, folders = [], fills = [], folderUpdates = [] } = pending
+  const { plan, networks, objects, folders = [], fills = [] } = pending
   const [firstProxy, lastProxy] = toProxySteps(pending.proxySetup, tools)
   const files = createContainerFileSteps(run)
   const unchangedPoller = watchUnchangedServices(pending.services, tools.caller.ruleId !== undefined)
@@ -137,16 +140,7 @@ function listPhases(
         ),
       ),
     },
-    {
-      steps: folderUpdates.map((each) =>
-        requests.transfer(
-          each.isFilled
-            ? `Save the version of ${each.folder} on ${each.node.hostname}`
-            : `Update the files in ${each.volume} on ${each.node.hostname}`,
-          (signal) => updateFolder(each, bindHelper(tools), signal),
-        ),
-      ),
-    },
+    createFolderPhase(run),
     ...files.phases,
     {
       steps: [

@@ -54,6 +54,8 @@ export interface DeployRecorder {
   readonly onCredentialsChange: (id: string, credentials: string) => void
   /** Call this for each service that Docker accepts. */
   readonly onService: (name: string) => void
+  /** Call this if the deploy has failed, and the volumes of its folders are as it found them. */
+  readonly onFilesReverted?: () => void
 }
 
 export async function recordDeploy(
@@ -150,6 +152,7 @@ export async function recordDeploy(
         detail,
         end === 'converged' ? undefined : [...notCreated],
       ),
+    onFilesReverted: () => stacks.revisions.stamp(revision.id, 'revertedAtMs', requestedAtMs),
     saveLog: (lines) => stacks.revisions.saveLog(revision.id, lines),
     isStuck: (current) => isDeployStuck({ revision, document }, current, Date.now()),
     onObject,

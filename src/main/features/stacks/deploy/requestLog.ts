@@ -21,10 +21,12 @@ type RequestStatus = 'notStarted' | 'refused' | 'accepted' | 'unknown'
 
 class TrackedRequest {
   readonly title: string
+  readonly service: string | undefined
   status: RequestStatus = 'notStarted'
 
-  constructor(title: string) {
+  constructor(title: string, service?: string) {
     this.title = title
+    this.service = service
   }
 
   /**
@@ -51,8 +53,11 @@ class TrackedRequest {
 export class RequestLog {
   readonly #requests: TrackedRequest[] = []
 
-  add(title: string): TrackedRequest {
-    const request = new TrackedRequest(title)
+  readonly mayHaveChanged = (name: string): boolean =>
+    this.#requests.some(({ service, status }) => service === name && ['accepted', 'unknown'].includes(status))
+
+  add(title: string, service?: string): TrackedRequest {
+    const request = new TrackedRequest(title, service)
     this.#requests.push(request)
     return request
   }
@@ -99,7 +104,8 @@ export class RequestLog {
         .map(({ title }) => title.charAt(0).toLowerCase() + title.slice(1))
     const [applied, unknown, notStarted] = [titles('accepted'), titles('unknown'), titles('notStarted')]
     return [
-      applied.length === 0 ? 'Nothing was applied' : `Applied: ${formatList(applied, 12)}`,
+      ...(applied.length + unknown.length === 0 ? ['Nothing was applied'] : []),
+      ...(applied.length === 0 ? [] : [`Applied: ${formatList(applied, 12)}`]),
       ...(unknown.length === 0 ? [] : [`Possibly applied: ${formatList(unknown, 12)}`]),
       ...(notStarted.length === 0 ? [] : [`Not started: ${formatList(notStarted, 12)}`]),
     ].join('. ')

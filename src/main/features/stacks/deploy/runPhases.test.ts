@@ -76,16 +76,16 @@ it('undoes nothing after a success, and only logs a failed cleanup', async () =>
 it.each<[Record<string, Fault>, string, string]>([
   [{ migration: 'fails' }, 'failed', 'Result. Files explained'],
   [{ migration: 'stops' }, 'stopped', 'Stopped. State. Files explained'],
-  [{ migration: 'fails', 'undo hold': 'throws' }, 'failed', 'Result. Files explained'],
+  [{ migration: 'fails', 'undo files': 'throws' }, 'failed', 'Result. Files explained'],
   [{ check: 'fails' }, 'failed', 'Checked. Files explained'],
-])('undoes the phases in reverse order, and skips the rest: %j', async (faults, state, detail) => {
+])('undoes the phases in order, and skips the rest: %j', async (faults, state, detail) => {
   const { events, result } = await run(faults)
   expect(events.filter((each) => each !== 'check')).toEqual([
     'files',
     'hold',
     'migration',
-    'undo hold',
     'undo files',
+    'undo hold',
   ])
   expect(result).toMatchObject({ state, detail })
   expect(result?.steps.find(({ title }) => title === 'prune')?.state).toBe('skipped')
@@ -93,12 +93,12 @@ it.each<[Record<string, Fault>, string, string]>([
 
 it('undoes the phases before it throws a step’s error', async () => {
   const { events, error } = await run({ migration: 'throws' })
-  expect(events.slice(-2)).toEqual(['undo hold', 'undo files'])
+  expect(events.slice(-2)).toEqual(['undo files', 'undo hold'])
   expect(error).toMatchObject({ code: 'timeout', message: 'migration timed out. State. Files explained.' })
 })
 
 it('lists a waiting step from the failure to the last undo, so that the deploy keeps its lock', async () => {
   const { updates } = await run({ migration: 'fails' })
   const afterFailure = updates.filter(({ steps }) => steps.some(({ state }) => state === 'failed'))
-  for (const { steps } of afterFailure) expect(steps.map(({ title }) => title)).toContain('undo files')
+  for (const { steps } of afterFailure) expect(steps.map(({ title }) => title)).toContain('undo hold')
 })

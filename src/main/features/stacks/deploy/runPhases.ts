@@ -18,7 +18,7 @@ export interface StepsPhase {
   readonly steps: readonly Step[]
   /** Reads the state before the steps, and returns a check to run after them. It must follow a check. */
   readonly guard?: (signal: AbortSignal) => Promise<Check | undefined> | undefined
-  /** Returns the steps that undo this phase after any failure or a stop. The last phase is undone first. */
+  /** Returns the steps that undo this phase after any failure or a stop. */
   readonly afterFailure?: () => readonly Step[]
   /** Adds what this phase left behind to the result of a failed deploy. */
   readonly explainFailure?: (failure: StepStatus) => Partial<StepStatus> | Promise<Partial<StepStatus>>
@@ -52,11 +52,7 @@ export async function* runPhases(
   let last: StepStatus = { state: 'converged', progress: null, detail: '', log: [], steps: [] }
   let error: AppError | undefined
 
-  const listUndoSteps = () =>
-    phases
-      .filter(hasSteps)
-      .toReversed()
-      .flatMap(({ afterFailure }) => afterFailure?.() ?? [])
+  const listUndoSteps = () => phases.filter(hasSteps).flatMap(({ afterFailure }) => afterFailure?.() ?? [])
   /** A waiting step keeps the stack's lock, and keeps `--detach` from returning. */
   const withLater = (status: StepStatus, undoSteps: readonly Step[] = []): StepStatus => {
     const state = status.state === 'running' && error === undefined ? 'waiting' : 'skipped'

@@ -36,7 +36,7 @@ export function applyServiceStep(run: DeployRun, desired: DesiredService): Step 
   const { pending, order, ids, callbacks, waitForMigrations, results, waitReasons } = run
   const { stack, items } = pending.plan
   const { name, live, spec } = desired
-  const request = run.requests.add(`${live === null ? 'Create' : 'Update'} ${name}`)
+  const request = run.requests.add(`${live === null ? 'Create' : 'Update'} ${name}`, name)
   // Such a service is sent to Docker only to renew its credentials or to restart its tasks.
   const hasSameSpec = items.some(
     (item) => item.kind === 'service' && item.name === name && item.verb === 'update' && !item.fields.length,

@@ -66,6 +66,14 @@ export const baseUnknown = ({ folder, volume }: Folder): PlanFinding => ({
   hint: 'Look for such files in the volume, and delete them.',
 })
 
+export const servedEarly = (volume: string): PlanFinding => ({
+  ...NO_PLACE,
+  severity: 'note',
+  code: 'plan.filesBeforeMigration',
+  message: `The new files in ${volume} are in use while the migration runs. If it fails, they are reverted.`,
+  hint: '',
+})
+
 type Services = ReadonlyArray<{ readonly spec: ServiceSpec }>
 
 /** A revision from before a volume got updates says nothing about its files. */

@@ -211,6 +211,8 @@ write() {
   rm -f "$new"
   if [ $2 = link ]; then
     ln -s -- "$3" "$new"; chown -h "$(stat -c %u:%g "\${1%/*}")" "$new" 2>/dev/null || :
+  elif [ $2 = saved ]; then
+    cp -a "$files/$1" "$new" || { rm -f "$new"; exit 1; }
   else
     cp "$files/$1" "$new" || { rm -f "$new"; exit 1; }
     if [ -f "$1" ] && [ ! -L "$1" ]; then adopt "$new" "$1" 0666 $2; else adopt "$new" "\${1%/*}" 0666 $2; fi
@@ -221,6 +223,9 @@ write() {
   mv -f "$new" "$1"
   echo
 }`
+
+const keepSubpath = (path: string) =>
+  `[ -e ${quote(path)} ] || [ -L ${quote(path)} ] || folder ${quote(path)}`
 
 /** Each file changes in one step. After an interruption, the next update finds the rest. */
 export async function applyChanges(
@@ -242,7 +247,7 @@ export async function applyChanges(
       const { link, isExecutable } = manifest.get(path) ?? {}
       return `write ${quote(path)} ${link ? `link ${quoteText(link)}` : isExecutable ? '0111' : '0'}`
     }),
-    ...subpaths.map((path) => `[ -e ${quote(path)} ] || [ -L ${quote(path)} ] || folder ${quote(path)}`),
+    ...subpaths.map(keepSubpath),
   ].join('\n')
   if (write.length + remove.length > 0) await runScript(shell, { name: 'update', text }, signal)
 }
@@ -266,4 +271,36 @@ export async function saveReplaced(
     'sync -f "$to" 2>/dev/null || sync',
   ].join('\n')
   await runScript(reader, { name: 'save', text }, signal)
+}
+
+/** Copies files and links of the volume to the snapshot's folder `previous`, with their owners and modes. */
+export async function savePrevious(
+  { shell, owner }: { readonly shell: VolumeShell; readonly owner: VolumeShell },
+  digest: string,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const to = `${digest}/previous`
+  await runScript(shell, { name: 'prepare', text: `rm -rf ${to}; mkdir -m 777 ${to}` }, signal)
+  const save = 'save() { mkdir -p "$to/${1%/*}"; cp -a "$1" "$to/$1"; echo; }'
+  const text = [`to=$PWD/${to}; cd volume`, save, ...paths.map((path) => `save ${quote(path)}`)].join('\n')
+  await runScript(owner, { name: 'save', text }, signal)
+}
+
+/** Deletes the `added` files, and brings back the files that `savePrevious` copied. */
+export async function restorePrevious(
+  shell: VolumeShell,
+  { digest, subpaths }: { readonly digest: string; readonly subpaths: readonly string[] },
+  { added, saved }: Readonly<Record<'added' | 'saved', readonly string[]>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const text = [
+    `files=$PWD/${digest}/previous; cd volume`,
+    REMOVE,
+    WRITE,
+    ...added.map((path) => `remove ${quote(path)}`),
+    ...saved.map((path) => `write ${quote(path)} saved`),
+    ...subpaths.map(keepSubpath),
+  ].join('\n')
+  await runScript(shell, { name: 'update', text }, signal)
 }

@@ -8,7 +8,13 @@ import { nameFromPath } from '../../../core/compose/adaptToSwarm/generatedNames.
 import { createTarStream } from '../../../core/docker/tar.ts'
 import { createVolumeWithFiles, type VolumeShell } from '../../storage/index.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
-import { compareFolder, listCandidates, type FolderRules, type FolderVersions } from './compareFolder.ts'
+import {
+  compareFolder,
+  listCandidates,
+  type FolderRules,
+  type FolderVersions,
+  type FoundFiles,
+} from './compareFolder.ts'
 import { folderChangedError, toTarEntries, type FolderFiles } from './folderFiles.ts'
 import {
   toMount,
@@ -87,14 +93,22 @@ export async function compareVolume(
 ) {
   const owner = isShare ? await asShareOwner() : shell
   const found = await scripts.readFiles(owner, listCandidates(versions, rules), signal)
-  return { owner, changes: compareFolder(versions, found, rules) }
+  return { owner, found, changes: compareFolder(versions, found, rules) }
 }
 
-/** Saves the new version as a snapshot first, so that the next deploy knows every file that this one may write. */
+/**
+ * Saves the new version as a snapshot first, so that the next deploy knows every file that this one may write.
+ * @param beforeWrite is called with the paths that are about to change, and what the volume has there
+ */
 export function updateFolder(
   update: FolderUpdate,
   withHelper: WithHelper,
   signal: AbortSignal,
+  beforeWrite?: (
+    shells: Record<'shell' | 'owner', VolumeShell>,
+    paths: string[],
+    found: FoundFiles,
+  ) => Promise<void>,
 ): Promise<string> {
   const { stack, folder, digest, base, volume, versions } = update
   const replacedVolume = toReplacedVolume(stack, folder)
@@ -114,7 +128,7 @@ export function updateFolder(
       await saveSnapshot(shell, update, withHelper, signal)
       if (update.isFilled) return ''
       // The app has kept running since the plan.
-      const { owner, changes } = await compareVolume(helper, update, signal)
+      const { owner, found, changes } = await compareVolume(helper, update, signal)
       const { write, remove, replaced, conflicts, blocked } = changes
       const unplanned = [...conflicts, ...blocked, ...(update.replacesFiles ? [] : replaced)]
       if (unplanned.length > 0)
@@ -126,6 +140,7 @@ export function updateFolder(
       const subfolder = new Date().toISOString().replaceAll(/\.\d+|:/g, '')
       if (replaced.length > 0)
         await scripts.saveReplaced({ shell, reader: owner }, subfolder, replaced, signal)
+      await beforeWrite?.({ shell, owner }, [...write, ...remove], found)
       await scripts.applyChanges(owner, changes, { ...update, manifest: versions.next }, signal)
       const saved = replaced.length > 0 ? `. The replaced files are in ${replacedVolume}/${subfolder}` : ''
       return `${pluralize(write.length, 'file')} written, ${remove.length} deleted${saved}`

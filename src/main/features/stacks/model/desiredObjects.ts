@@ -37,6 +37,7 @@ export interface ServiceChanges {
   readonly removedFirst: ReadonlySet<string>
   /** The removed services that can run until the deploy has succeeded. As with Docker, a plain stack has none. */
   readonly removedLast?: ReadonlySet<string>
+  readonly folderUpdates?: ReadonlyArray<{ readonly volume: string; readonly isFilled: boolean }>
 }
 
 /** A secret or config of the stack. */

@@ -7,9 +7,9 @@ import type { PlanDeps, PlanOptions } from './createDeployPlan.ts'
 import type { ObservedSwarm } from './observeSwarm.ts'
 import type { ComparedService } from './planServices.ts'
 import { planVolumeFiles } from '../folders/planVolumeFiles.ts'
-import { runsOnce } from '../model/readStartOrder.ts'
+import { findMigrations, runsOnce } from '../model/readStartOrder.ts'
 import { replicaCount } from '../../services/index.ts'
-import { findLeftVolumes } from '../folders/folderFindings.ts'
+import { findLeftVolumes, servedEarly } from '../folders/folderFindings.ts'
 import type { WithHelper } from '../folders/folderHelper.ts'
 import { planFolderUpdates } from '../folders/planFolderUpdates.ts'
 import { readProjectFolders } from '../folders/readProjectFolders.ts'
@@ -30,6 +30,7 @@ export async function planFolders<Service extends ComparedService>(
   const context = { stack, services, live, nodes, nodeVolumes, history, folders, filled, choices }
   const planned = await planFolderUpdates({ ...context, origin, withHelper, signal })
   const notes = new Map(planned.flatMap(({ volume, note }) => (note ? [[volume, note]] : [])))
+  const migrations = findMigrations(services.map(({ spec }) => spec))
   const isOutdated = ({ spec }: Service) =>
     listMounts(spec).some(({ Source, VolumeOptions }) =>
       planned.some(
@@ -48,6 +49,9 @@ export async function planFolders<Service extends ComparedService>(
     findings: [
       ...first.findings,
       ...planned.flatMap(({ findings = [] }) => findings),
+      ...(services.some(({ name, changes }) => changes && migrations.has(name))
+        ? planned.flatMap(({ volume, note }) => (note ? servedEarly(volume) : []))
+        : []),
       ...(options.rollbackTarget ? findLeftVolumes(live, services) : []),
     ],
   }

@@ -17,6 +17,8 @@ import type { PlanOptions } from './createDeployPlan.ts'
 import { planService, type ComparedService } from './planServices.ts'
 import { networkNames, type LiveService, type LiveSwarm } from '../model/readLiveSwarm.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
+import { hasRestoredFiles } from '../revisions/restoredFiles.ts'
 import { findMigrations } from '../model/readStartOrder.ts'
 import { findLastRun, type LastRun } from '../../../core/state/read/heldJob.ts'
 
@@ -56,6 +58,8 @@ export async function planMigrations(
     const hasChanged =
       item.fields.length > 0 ||
       isRebuilt ||
+      // The deploy brings the newer code back to a restored folder.
+      (listFolderVersions(spec).length > 0 && hasRestoredFiles(deps.history)) ||
       source?.item.fields.some((each) => each.name === 'image') === true
     if (!isRollback && (lastRun === 'failed' || hasChanged || mountsProject(spec, project)))
       return withNewRun(service, lastRun, hasChanged)

@@ -1,14 +1,13 @@
 // Decides which revision of a stack is live. Jobs do not count, so a failed migration leaves the earlier one live.
 import { isDeepStrictEqual } from 'node:util'
 import { isBuiltImage } from '../../../../shared/apps/localImages.ts'
-import { readProjectRecord } from '../../../../shared/compose/projectRecord.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import { listRunningImages } from '../../../../shared/swarm/runningImages.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { canonicalizeSpec, findDrift, serviceFields } from '../../services/index.ts'
 import { networkNames, type LiveSwarm } from '../model/readLiveSwarm.ts'
-import { hasRestoredFiles } from './restoredFiles.ts'
+import { foldersOf, hasRestoredFiles, listUnfinishedUpdates } from './restoredFiles.ts'
 import { fingerprintOf } from './revisionImages.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import { listSinceLastSuccess } from './runningRevisions.ts'
@@ -17,14 +16,17 @@ const hasSucceeded = ({ revision }: StoredRevision): boolean => revision.outcome
 const mayHaveSucceeded = (each: StoredRevision): boolean =>
   hasSucceeded(each) || each.revision.outcome === 'detached'
 
-/** A deploy updates a folder's volume before its services, and Docker's rollback does not undo that. */
-function hasItsFiles({ document }: StoredRevision, later: readonly StoredRevision[]): boolean {
-  const { folders = {} } = readProjectRecord(document.source) ?? {}
-  const changesFiles = (other: StoredRevision) =>
-    Object.entries(readProjectRecord(other.document.source)?.folders ?? {}).some(
-      ([folder, digest]) => digest !== (folders[folder] ?? ''),
-    )
-  return !later.some(changesFiles) && !document.plan?.findings.some(({ code }) => code === 'plan.filesKept')
+/** Returns the newest deploy that has replaced the revision's files in a folder's volume. */
+function findNewerFiles(own: StoredRevision, history: readonly StoredRevision[]): StoredRevision | undefined {
+  const folders = foldersOf(own)
+  const later = history.slice(0, history.indexOf(own))
+  const unfinished = listUnfinishedUpdates(history)
+  // A saved edit keeps the files that the volume has.
+  return (own.document.plan === null ? [...later.filter(hasSucceeded), ...unfinished] : later).find(
+    (other) =>
+      other.stamps?.revertedAtMs === undefined &&
+      Object.entries(foldersOf(other)).some(([folder, digest]) => digest !== (folders[folder] ?? '')),
+  )
 }
 
 /**
@@ -99,7 +101,8 @@ export function findLiveMarks(
       )
     return (
       !hasRestoredFiles(history) &&
-      hasItsFiles(each, history.slice(0, history.indexOf(each))) &&
+      findNewerFiles(each, history) === undefined &&
+      !each.document.plan?.findings.some(({ code }) => code === 'plan.filesKept') &&
       (hasSucceeded(each) || Object.keys(digests).every(isWorking)) &&
       [...owners]
         .filter(([name]) => name in digests || each.revision.filesUnavailable)
@@ -111,5 +114,7 @@ export function findLiveMarks(
     )
   }
   const complete = inUse.find(isComplete)
-  return new Map(complete ? [[complete, 'all']] : inUse.map((each) => [each, 'partly']))
+  if (complete) return new Map([[complete, 'all']])
+  const withFiles = inUse.flatMap((each) => [each, findNewerFiles(each, history)])
+  return new Map(history.flatMap((each) => (withFiles.includes(each) ? [[each, 'partly']] : [])))
 }

@@ -29,7 +29,7 @@ export function mergeHistories(
   return merged.map((each) => {
     const { revision } = each
     const { revision: record, stamps: received } = shared[positions.get(revision.id) ?? -1] ?? {}
-    const newer = (['repeatedAtMs', 'restoredAtMs'] as const).flatMap((name) =>
+    const newer = (['repeatedAtMs', 'restoredAtMs', 'revertedAtMs'] as const).flatMap((name) =>
       (received?.[name] ?? 0) > (each.stamps?.[name] ?? 0) ? [[name, received?.[name]] as const] : [],
     )
     number = Math.max(number + 1, revision.number, record?.number ?? 0)

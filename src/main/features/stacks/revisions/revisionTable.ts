@@ -52,6 +52,8 @@ export const revisionStamps = z.object({
   repeatedAtMs: z.coerce.number().optional().catch(undefined),
   /** The last restore of older files into the volume of a project's folder. */
   restoredAtMs: z.coerce.number().optional().catch(undefined),
+  /** The request of this deploy, if it failed and left none of its files in a folder's volume. */
+  revertedAtMs: z.coerce.number().optional().catch(undefined),
 })
 export type RevisionStamps = z.infer<typeof revisionStamps>
 /** `program` identifies the Swarmdeck process that ran the deploy. Older releases did not record it. */

@@ -31,7 +31,7 @@ export async function importRecords(
   const local = revisions.listAll(swarmId, stack)
   const incoming: StoredRevision[] = []
   for (const record of records.slice(-MAX_IMPORTED_RECORDS)) {
-    const { config, format: _, repeatedAtMs, restoredAtMs, ...labels } = record
+    const { config, format: _, repeatedAtMs, restoredAtMs, revertedAtMs, ...labels } = record
     const { id } = labels
     const known = local.find(({ revision }) => revision.id === id)
     // The ID of another stack's revision would give access to that revision's variables.
@@ -65,7 +65,7 @@ export async function importRecords(
         ...(document === undefined && { filesUnavailable: true }),
       },
       document: document ?? NO_DOCUMENT,
-      stamps: { repeatedAtMs, restoredAtMs },
+      stamps: { repeatedAtMs, restoredAtMs, revertedAtMs },
     })
   }
   for (const { revision, isImported } of local)

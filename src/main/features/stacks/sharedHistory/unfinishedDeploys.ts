@@ -10,6 +10,10 @@ import { stackNames } from '../../../core/state/stacks.ts'
 import { parseRecords, RECORD_PREFIX, withLabelPrefix } from './recordFormat.ts'
 import type { SwarmHistory } from './sharedHistory.ts'
 import { syncStacks } from './syncStacks.ts'
+import { listFolderVersions } from '../../../../shared/compose/folderVolumes.ts'
+import { readLiveSwarm, type LiveService } from '../model/readLiveSwarm.ts'
+import { runsOnce } from '../model/readStartOrder.ts'
+import { foldersOf, listUnfinishedUpdates } from '../revisions/restoredFiles.ts'
 import type { RevisionTable, StoredRevision } from '../revisions/revisionTable.ts'
 
 const OUTCOMES = ['running', 'failed', 'rolledBack', 'stopped', 'detached'] as const
@@ -22,14 +26,43 @@ const STACKS_QUERY = `SELECT DISTINCT stack FROM stack_revisions AS own WHERE sw
   AND NOT EXISTS (SELECT 1 FROM stack_revisions WHERE swarm_id = own.swarm_id AND stack = own.stack
     AND number > own.number AND outcome = 'converged' AND json_type(document, '$.plan') = 'object')`
 
+type ReadServices = () => Promise<readonly LiveService[]>
+
+/** A service's label names the version of a folder that it was deployed with. */
+async function findNewFiles(history: readonly StoredRevision[], readServices: ReadServices) {
+  const [last] = listUnfinishedUpdates(history)
+  const folders = last ? foldersOf(last) : {}
+  if (last === undefined || Object.keys(folders).length === 0) return undefined
+  const used = (await readServices()).flatMap(({ spec }) =>
+    listFolderVersions(spec).map((each) => ({ ...each, isJob: runsOnce(spec) })),
+  )
+  const outdated = used.filter(
+    ({ folder, digest, isJob }) => !isJob && digest !== (folders[folder] || digest),
+  )
+  const { stack, number } = last.revision
+  const previous = history.find(({ revision }) => revision.id === last.document.replaces)?.revision.id
+  return outdated.length === 0
+    ? undefined
+    : {
+        revision: number,
+        areUnused: outdated.some(({ folder }) => !used.some(({ digest }) => digest === folders[folder])),
+        undo: previous === undefined ? null : ({ kind: 'stack.restore', stack, revision: previous } as const),
+      }
+}
+
 /** @param history newest first */
-function findUnfinishedDeploy(history: readonly StoredRevision[]): UnfinishedDeploy | [] {
+async function findUnfinishedDeploy(
+  history: readonly StoredRevision[],
+  readServices: ReadServices,
+): Promise<UnfinishedDeploy | []> {
   // A saved edit has no plan, and creates no service.
   const last = history.find(({ revision, document }) => document.plan !== null || revision.filesUnavailable)
   if (!last?.document.plan || last.revision.outcome === 'converged') return []
   const { stack, number, outcome } = last.revision
   const items = last.document.plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'leave')
+  const newFiles = outcome === 'running' ? undefined : await findNewFiles(history, readServices)
   return {
+    ...(newFiles && { newFiles }),
     stack,
     revision: number,
     isRunning: outcome === 'running',
@@ -78,10 +111,20 @@ export function watchUnfinishedDeploys(
           .map(({ stack }) => z.string().parse(stack))
       for (const stack of listStacks())
         if (live.has(stack)) await history.sync(connectionId, stack, signal, { ifChanged: true })
-      const unfinishedDeploys = listStacks().flatMap((stack) =>
-        live.has(stack) ? findUnfinishedDeploy(revisions.listAll(info.swarmId, stack)) : [],
+      const find = (stack: string) =>
+        findUnfinishedDeploy(revisions.listAll(info.swarmId, stack), async () => {
+          const swarm = await readLiveSwarm(await clusters.engine(connectionId, signal), signal, {
+            stack,
+            configs: [],
+          })
+          return swarm.services.filter((each) => each.stack === stack)
+        })
+      const found = await Promise.all(
+        listStacks()
+          .filter((stack) => live.has(stack))
+          .map(find),
       )
-      feed.setCheckResults({ unfinishedDeploys })
+      feed.setCheckResults({ unfinishedDeploys: found.flat() })
     } catch (error) {
       searches.delete(connectionId)
       deps.log('debug', 'The last deploys could not be checked', { connectionId, error: String(error) })

@@ -4,9 +4,10 @@ import type { Gate, Step } from '../../../core/actions/steps.ts'
 import { findReplacedServers } from '../../preflight/index.ts'
 import { findPortOwners, groupInPortOrder } from './movePublishedPort.ts'
 import type { ServiceChanges, DesiredService } from '../model/desiredObjects.ts'
-import { readStartOrder, toGates } from '../model/readStartOrder.ts'
+import { listMounts } from '../../../../shared/services/serviceSettings.ts'
+import { findMigrations, readStartOrder, runsOnce, toGates } from '../model/readStartOrder.ts'
 
-export function orderSteps({ services, ...pending }: ServiceChanges) {
+export function orderSteps({ services, folderUpdates = [], ...pending }: ServiceChanges) {
   const order = readStartOrder(services.map(({ spec }) => spec))
   const changed = services.filter(({ changes }) => changes)
   const replacedServers = findReplacedServers(pending.removed, changed)
@@ -40,20 +41,29 @@ export function orderSteps({ services, ...pending }: ServiceChanges) {
     ...(portOwners.get(name) ?? []),
     ...(gates.get(name) ?? []).map(({ id }) => id),
   ]
+  const addGate = (name: string, gate: Gate): void => {
+    const own = gates.get(name) ?? []
+    if (own.some(({ id }) => id === gate.id)) return
+    gates.set(name, [...own, gate])
+    if (findCycle(new Map([...gates.keys()].map((each) => [each, getWaits(each)]))) !== null)
+      gates.set(name, own)
+  }
+  // Once a service has restarted with a folder's new files, a failed migration cannot revert them.
+  const migrations = [...findMigrations(services.map(({ spec }) => spec))].filter((name) =>
+    changed.some((each) => each.name === name),
+  )
+  const updated = new Set(folderUpdates.flatMap(({ volume, isFilled }) => (isFilled ? [] : volume)))
+  for (const { name, spec } of changed)
+    if (!runsOnce(spec) && listMounts(spec).some(({ Source }) => updated.has(Source ?? '')))
+      for (const id of migrations) addGate(name, { id, label: `${id} to complete` })
   // An owner keeps its port until the successor may start, so that a failed gate does not leave the port unused.
   for (const [successor, owners] of portOwners)
-    for (const owner of owners)
-      for (const gate of gates.get(successor) ?? []) {
-        const own: Gate[] = gates.get(owner) ?? []
-        if (own.some(({ id }) => id === gate.id)) continue
-        gates.set(owner, [...own, gate])
-        if (findCycle(new Map([...gates.keys()].map((name) => [name, getWaits(name)]))) !== null)
-          gates.set(owner, own)
-      }
+    for (const owner of owners) for (const gate of gates.get(successor) ?? []) addGate(owner, gate)
   const countGates = ({ name }: DesiredService): number => gates.get(name)?.length ?? 0
   return {
     portOwners,
     awaited,
+    migrations,
     replacedServers,
     removedFirst,
     pruned,

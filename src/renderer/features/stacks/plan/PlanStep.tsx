@@ -90,6 +90,7 @@ const isProminent = ({ severity, code }: PlanFinding): boolean =>
     'plan.projectReplaced',
     'plan.domain',
     'plan.fileReplaced',
+    'plan.filesBeforeMigration',
     'plan.containerFiles',
   ].includes(code)
 
