@@ -53,7 +53,9 @@ export async function planMigrations(
     const isRebuilt = compared.some((each) => each.item.isRebuilt === true && each.image === service.image)
     // A step with its own image must also run for a new image of its service.
     const source = compared.find(
-      ({ key, image }) => key === spec.Labels?.[BEFORE_LABEL] && image !== service.image,
+      (each) =>
+        each.key === spec.Labels?.[BEFORE_LABEL] &&
+        each.live?.labels[STACK_IMAGE_LABEL] !== live?.labels[STACK_IMAGE_LABEL],
     )
     const hasChanged =
       item.fields.length > 0 ||
