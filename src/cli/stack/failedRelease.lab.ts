@@ -17,9 +17,9 @@ const QUICK = 'stop_grace_period: 0s, deploy: { endpoint_mode: dnsrr, update_con
 const compose = (
   delay: number,
 ) => `${siteCompose('8080')}    depends_on: { db: { condition: service_healthy } }
-  worker: { image: registry.lab:5000/web:1.0, command: sleep 9999, volumes: [./www:/site], ${QUICK} }
+  worker: { image: registry.lab:5000/web:2.0, command: sleep 9999, volumes: [./www:/site], ${QUICK} }
   db:
-    { image: registry.lab:5000/web:1.0, command: "sh -c 'sleep ${delay}; touch /dev/shm/up; sleep 9999'", ${QUICK},
+    { image: registry.lab:5000/web:2.0, command: "sh -c 'sleep ${delay}; touch /dev/shm/up; sleep 9999'", ${QUICK},
       healthcheck: { test: [CMD, ls, /dev/shm/up], interval: 1s, retries: 99 } }
 `
 

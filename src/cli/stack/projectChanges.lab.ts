@@ -414,12 +414,12 @@ test.skipIf(!canStartLab)(
         expect((await exit)[0], step).not.toBe(0)
         if (kind === 'killed helper') await check(step)
         else {
-          const { code, out } = await project.run('status site')
-          expect([code, out], step).toEqual([
-            1,
-            expect.stringMatching(/site serves files of revision \d+, but/),
-          ])
-          expect(out, step).toContain(`is partly live: ${commit.slice(0, 7)}`)
+          const { out } = await project.run('status site')
+          expect(out, step).toMatch(new RegExp(`: updating.*is partly live: ${commit.slice(0, 7)}`, 's'))
+          // The deploy counts as running until its lock expires.
+          await expect
+            .poll(() => project.run('status site'), { timeout: 120_000, interval: 5000 })
+            .toMatchObject({ code: 1, out: expect.stringContaining('site serves files of revision') })
         }
         // The next commit undoes the changes that the volume got only in part.
         change({ ...libraryFiles(600, 'lib'), [`www/lib/after-${number}.php`]: 'new\n' })

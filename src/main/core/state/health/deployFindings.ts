@@ -29,7 +29,7 @@ export function withDeployFindings(
       ({ kind, link }) => kind === 'serviceDegraded' && link?.id === migration?.id,
     )
     const failure = result[index]
-    const action = newFiles?.undo ? { label: 'Roll back', action: newFiles.undo } : null
+    const action = newFiles?.undo && !isRunning ? { label: 'Roll back', action: newFiles.undo } : null
     if (migration !== undefined && failure !== undefined) {
       const isServing =
         members.some(({ running }) => running > 0) &&
@@ -37,7 +37,7 @@ export function withDeployFindings(
       const text = [
         `migration ${migration.name} failed`,
         missing !== '' && `the deploy did not create ${missing}`,
-        newFiles
+        newFiles && !isRunning
           ? `the mounted files are still those of revision ${newFiles.revision}`
           : replaces !== undefined && isServing && `revision ${replaces} is still running`,
       ]
@@ -49,33 +49,28 @@ export function withDeployFindings(
         remedy,
         ...(action && { action }),
       }
-    } else if (newFiles?.areUnused)
+    } else if (newFiles?.areUnused || missing !== '') {
+      const details = newFiles?.areUnused
+        ? {
+            text: `${stack} serves files of revision ${newFiles.revision}, but its deploy did not finish`,
+            because: 'The services and the database schema may be older than these files',
+            remedy: `Deploy ${stack} again, or roll back.`,
+            action,
+          }
+        : {
+            text: `the last deploy of ${stack} did not create ${missing}`,
+            because: `Revision ${revision} failed or was interrupted`,
+            remedy: `Deploy ${stack} again, or remove the stack.`,
+          }
+      const text = `the deploy of ${stack} has not ${missing === '' ? 'updated its services' : `created ${missing}`} yet`
       result.push(
         finding({
           kind: 'deployIncomplete',
           subject: stack,
-          severity: 'degraded',
-          text: `${stack} serves files of revision ${newFiles.revision}, but its deploy did not finish`,
-          because: 'The services and the database schema may be older than these files',
-          remedy: `Deploy ${stack} again, or roll back.`,
-          action,
+          ...(isRunning ? { severity: 'ongoing', text } : { severity: 'degraded', ...details }),
         }),
       )
-    else if (missing !== '')
-      result.push(
-        finding({
-          kind: 'deployIncomplete',
-          subject: stack,
-          ...(isRunning
-            ? { severity: 'ongoing', text: `the deploy of ${stack} has not created ${missing} yet` }
-            : {
-                severity: 'degraded',
-                text: `the last deploy of ${stack} did not create ${missing}`,
-                because: `Revision ${revision} failed or was interrupted`,
-                remedy: `Deploy ${stack} again, or remove the stack.`,
-              }),
-        }),
-      )
+    }
   }
   return result
 }

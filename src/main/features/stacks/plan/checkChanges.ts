@@ -141,10 +141,7 @@ function listFindings(
     ...findings.movedTags,
     ...findings.volumeFiles,
     ...checks.findOlderObjects(items, live, stack),
-    // If the files already have the manual changes, the deploy reverts nothing.
-    ...checks
-      .findDrift(liveRevisions, items)
-      .filter(({ item }) => !services.some(({ name, changes }) => name === item && !changes)),
+    ...checks.findDrift(liveRevisions, services),
     ...observed.findings.scaled,
   ]
 }

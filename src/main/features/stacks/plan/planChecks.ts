@@ -1,5 +1,6 @@
 // Checks a deploy plan for problems with names, service modes, secrets, configs and drift. The
 // preflight has the checks that also apply outside a stack.
+import { isImageConstraint } from '../../../../shared/swarm/imageConstraint.ts'
 import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
 import { withoutImageFields } from '../../../../shared/compose/builtImages.ts'
 import { optionFix } from '../../../../shared/fix.ts'
@@ -16,7 +17,7 @@ import type { PendingPlan } from './pendingPlans.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import type { ServiceSpec } from '../../../../shared/services/dockerSpec.ts'
-import { findEligibleNodes, type LocalBuilds } from '../../services/index.ts'
+import { findEligibleNodes, type LocalBuilds, summarizeSpec } from '../../services/index.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { hasNoNewPrivileges } from '../../../core/compose/securityOptions.ts'
@@ -256,14 +257,21 @@ export function findMissingExternals(requests: StackRequests, live: LiveSwarm): 
   })
 }
 
-export function findDrift({ services }: LiveRevisions, items: readonly PlanItem[]): PlanFinding[] {
-  return [...services].flatMap(([name, { deployedBy, drift: changed }]) => {
-    const planned = items.find((each) => each.name === name)?.fields ?? []
-    // A deploy does not revert RabbitMQ's host name, even if the file lacks it.
+export function findDrift({ services }: LiveRevisions, desired: readonly ComparedService[]): PlanFinding[] {
+  const listOwn = (spec: ServiceSpec = {}) =>
+    summarizeSpec(spec)
+      .constraints.filter((each) => !isImageConstraint(each))
+      .toSorted()
+      .join()
+  return desired.flatMap(({ name, item, spec, live }) => {
+    const { deployedBy, drift: changed = [] } = services.get(name) ?? {}
+    // A deploy reverts no change that the files have too. A new build always changes its own constraint.
     const drift = changed.filter(
-      (field) => field !== 'hostname' || planned.some((each) => each.name === field),
+      (field) =>
+        item.fields.some((each) => each.name === field) &&
+        (field !== 'placement.constraints' || listOwn(spec) !== listOwn(live?.spec)),
     )
-    return drift.length === 0
+    return deployedBy === undefined || drift.length === 0
       ? []
       : [
           createFinding(

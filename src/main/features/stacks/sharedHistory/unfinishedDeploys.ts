@@ -60,7 +60,7 @@ async function findUnfinishedDeploy(
   if (!last?.document.plan || last.revision.outcome === 'converged') return []
   const { stack, number, outcome } = last.revision
   const items = last.document.plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'leave')
-  const newFiles = outcome === 'running' ? undefined : await findNewFiles(history, readServices)
+  const newFiles = await findNewFiles(history, readServices)
   return {
     ...(newFiles && { newFiles }),
     stack,
