@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { startDemoEngine } from '../../../../demo/engine.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
+import { action as actionSchema } from '../../../../shared/actions/index.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { expectSettled } from '../../../../testing/settled/expectSettled.ts'
@@ -393,6 +394,14 @@ describe('a migration', () => {
     const change = (service: string, to: string) =>
       demo.runToEnd({ kind: 'service.image', service, image: to, stackFile: false })
     await expect(change('image_web', 'nginx:3')).rejects.toThrow('without its migration image_migrate')
+    const asRule = { ...demo.context, caller: { ...demo.context.caller, ruleId: 'rule' } }
+    const action = { kind: 'service.image', service: 'image_web', image: 'nginx:3', acceptOutage: true }
+    await expect(
+      demo.app.handlers.actions.run(
+        { connectionId: demo.connectionId, action: actionSchema.parse(action) },
+        asRule,
+      ),
+    ).rejects.toThrow('without its migration image_migrate')
     await expect(demo.run({ kind: 'service.rollback', service: 'image_migrate' })).rejects.toThrow(
       'would run outside a deploy',
     )

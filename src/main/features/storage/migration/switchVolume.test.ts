@@ -39,7 +39,9 @@ it('verifies a read-only copy, and removes the old volume last', async () => {
     { Source: 'data', ReadOnly: true },
     { Source: 'new', VolumeOptions: { NoCopy: true } },
   ]
-  expect(bodies).toMatchObject([{ Cmd: expect.arrayContaining(['verify']), HostConfig: { Mounts } }])
+  expect(bodies).toMatchObject([
+    { config: { Cmd: expect.arrayContaining(['verify']), HostConfig: { Mounts } } },
+  ])
   expect(swarm.spec('db').TaskTemplate.ContainerSpec?.['Mounts']).toMatchObject([
     { Source: 'new' },
     { Source: 'logs' },
