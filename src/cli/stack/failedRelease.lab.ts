@@ -86,7 +86,7 @@ describe.skipIf(!canStartLab)('a failed release', { timeout: 600_000 }, () => {
     expect(await visit(8080, 'index.html')).toBe('index 1')
     await expect
       .poll(listProblems, { timeout: 200_000 })
-      .toMatchObject([{ text: 'site serves files of revision 3, but its deploy did not finish' }])
+      .toMatchObject([{ text: expect.stringContaining('files are still those of revision 3') }])
     expect(await run(1, 'status', 'site')).toContain(`Revision 3 is partly live: ${killed.slice(0, 7)}`)
 
     await runToSuccess(app, (await listProblems())[0]?.action?.action ?? expect.fail('There is no fix.'))

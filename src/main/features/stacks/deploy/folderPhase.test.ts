@@ -1,21 +1,23 @@
-import { expect, it, vi } from 'vitest'
+import { beforeEach, expect, it, vi } from 'vitest'
 import { stub } from '../../../../testing/stub.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
+import * as revertFolder from '../folders/revertFolder.ts'
 import type { DesiredService } from '../model/desiredObjects.ts'
 import { orderSteps } from '../startOrder/orderSteps.ts'
 import { createFolderPhase } from './folderPhase.ts'
 import { RequestLog } from './requestLog.ts'
 
-vi.mock('../folders/revertFolder.ts', () => ({
-  trackFolderUpdate(update: { isBroken?: boolean }) {
+beforeEach(() => {
+  vi.spyOn(revertFolder, 'trackFolderUpdate').mockImplementation((update) => {
     let hasChanged = true
     const revert = async () => {
-      if (update.isBroken) throw new Error('No route.')
+      if ('isBroken' in update && update.isBroken) throw new Error('No route.')
       hasChanged = false
     }
-    return { ...update, hasChanged: () => hasChanged, revert }
-  },
-}))
+    return stub({ ...update, hasChanged: () => hasChanged, revert })
+  })
+  return () => vi.restoreAllMocks()
+})
 
 const service = (key: string, labels: object, volume = 'shop_www') =>
   stub<DesiredService>({

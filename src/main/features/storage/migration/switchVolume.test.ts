@@ -40,7 +40,7 @@ it('verifies a read-only copy, and removes the old volume last', async () => {
     { Source: 'new', VolumeOptions: { NoCopy: true } },
   ]
   expect(bodies).toMatchObject([
-    { config: { Cmd: expect.arrayContaining(['verify']), HostConfig: { Mounts } } },
+    { config: { Cmd: expect.arrayContaining(['verify']) }, hostConfig: { Mounts } },
   ])
   expect(swarm.spec('db').TaskTemplate.ContainerSpec?.['Mounts']).toMatchObject([
     { Source: 'new' },

@@ -70,7 +70,9 @@ export function takeSteps(source: RuleContext): RuleContext[] {
 export function applyStep(job: RuleContext, step: RuleContext): void {
   const { node, stack } = job
   const nameOf = (entry: unknown) => textOf(entry)?.split('=')[0]
-  const variables = [node, step.node].flatMap((each) => toList(valueOf(each, 'environment')).items).filter(isNode)
+  const variables = [node, step.node]
+    .flatMap((each) => toList(valueOf(each, 'environment')).items)
+    .filter(isNode)
   for (const { key, value } of step.node.items)
     if (SUPPORTED_KEY.test(keyOf(key)) && isNode(value)) setKey(node, keyOf(key), value)
   if (hasKey(step.node, 'environment'))
