@@ -28,7 +28,7 @@ export function watchDrain(nodeId: string): ProgressPoller {
     poll: async (engine, nodes, signal) => {
       const node = await getNode(engine, nodeId, signal)
       const names = { service: () => undefined, nodeName: (id: string) => nodes.get(id)?.hostname }
-      const tasks = await readTasks(engine, { node: [nodeId] }, names, signal)
+      const tasks = await readTasks(engine, { node: [nodeId] }, signal, names)
       const jobs = await findActiveJobNames(tasks, jobNames, engine, signal)
       return getDrainStatus(
         { name: node.hostname, availability: node.availability, down: node.state === 'down', tasks, jobs },

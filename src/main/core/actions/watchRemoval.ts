@@ -12,7 +12,7 @@ export function watchRemoval(serviceId: string, name: string): ProgressPoller {
     resume: () => {},
     poll: async (engine, nodes, signal) => {
       const names = { service: () => undefined, nodeName: (id: string) => nodes.get(id)?.hostname }
-      const tasks = (await readTasks(engine, { name: [name] }, names, signal)).filter(
+      const tasks = (await readTasks(engine, { name: [name] }, signal, names)).filter(
         (task) => task.serviceId === serviceId && hasContainer(task),
       )
       const remaining = tasks.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')

@@ -313,7 +313,7 @@ async function withTasks(
   const isCurrentRun = (task: unknown): boolean =>
     iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
   const read = async (ids: readonly string[], filters: Readonly<Record<string, string[]>>): Promise<Task[]> =>
-    ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
+    ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, signal, names, isCurrentRun)
   const historyIds = [...services.values()].filter(needsAllTasks).map(({ id }) => id)
   const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })
   const allTasks = await read(historyIds, {})

@@ -12,8 +12,7 @@ export const ONE_OFF_LIMIT_MS = 60 * 60_000
 export async function readOneOffs(engine: Engine, signal: AbortSignal) {
   const filters = { label: [ONE_OFF_LABEL] }
   const services = (await listServices(engine, signal, { filters })).map((raw) => rawService.parse(raw))
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const tasks = services.length === 0 ? [] : await readTasks(engine, filters, names, signal)
+  const tasks = services.length === 0 ? [] : await readTasks(engine, filters, signal)
   return services.map(({ ID, Spec, CreatedAt }) => {
     const phase = tasks.find(({ serviceId }) => serviceId === ID)?.phase ?? 'pending'
     const isStuck = phase === 'pending' && Date.now() - Date.parse(String(CreatedAt)) > ONE_OFF_LIMIT_MS

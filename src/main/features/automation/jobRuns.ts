@@ -53,7 +53,7 @@ export function jobRuns({ clusters, nodeConnections }: Pick<Core, 'clusters' | '
     try {
       const engine = await clusters.engine(connectionId, signal)
       const names = { service: () => job, nodeName: () => undefined }
-      const tasks = await readTasks(engine, { service: [job.id], '_up-to-date': ['true'] }, names, signal)
+      const tasks = await readTasks(engine, { service: [job.id], '_up-to-date': ['true'] }, signal, names)
       const counts = await Promise.all(
         [...new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))].map(async (nodeId) => {
           const host = await nodeConnections.host(connectionId, nodeId, signal)

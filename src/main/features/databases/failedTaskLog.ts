@@ -8,8 +8,7 @@ export async function readFailedTaskLog(
   service: string,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const tasks = await readTasks(engine, { service: [service] }, names, signal)
+  const tasks = await readTasks(engine, { service: [service] }, signal)
   const [newest] = tasks
     .filter(({ phase }) => phase === 'failed')
     .toSorted((a, b) => (a.since > b.since ? -1 : 1))

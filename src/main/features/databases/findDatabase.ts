@@ -110,14 +110,7 @@ export async function findFreeVolumeName(
 }
 
 export const tasksOf = (engine: Engine, services: readonly string[], signal: AbortSignal): Promise<Task[]> =>
-  services.length === 0
-    ? Promise.resolve([])
-    : readTasks(
-        engine,
-        { service: services },
-        { service: () => undefined, nodeName: () => undefined },
-        signal,
-      )
+  services.length === 0 ? Promise.resolve([]) : readTasks(engine, { service: services }, signal)
 
 export interface RunningContainer {
   /** The Docker client for the node that runs the container. */

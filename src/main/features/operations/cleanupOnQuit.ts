@@ -82,12 +82,7 @@ async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal
   const service = await orNull(readService(engine, serviceId, signal))
   if (service === null || replicasOf(service.Spec) === 0) return true
   const filters = { service: [serviceId], 'desired-state': ['running'] }
-  const tasks = await readTasks(
-    engine,
-    filters,
-    { service: () => undefined, nodeName: () => undefined },
-    signal,
-  )
+  const tasks = await readTasks(engine, filters, signal)
   return tasks.some(({ state }) => state === 'starting' || state === 'running')
 }
 

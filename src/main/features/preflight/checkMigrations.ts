@@ -54,8 +54,7 @@ async function checkService(
       !proposed.some((each) => each.id === job.id && each.restarts),
   )
   if (skipped === undefined || isRollback || isRevert) return []
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const history = await readTasks(engine, { service: [id ?? name] }, names, signal)
+  const history = await readTasks(engine, { service: [id ?? name] }, signal)
   if (history.some(({ image }) => isNext(image))) return []
   const message = `${name} would run a new image without its migration ${skipped.name}.`
   return refuse(name, message, `Deploy the stack with the new image for both ${name} and ${skipped.name}.`)

@@ -277,8 +277,7 @@ async function switchVersion(
 ): Promise<'runs' | 'runsNowhere'> {
   const { Spec: spec, UpdateStatus: update } = await readService(engine, id, signal)
   const filters = { service: [id], 'desired-state': ['running', 'ready'] }
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, names, signal)).length === 0
+  const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, signal)).length === 0
   if (replaceReferences(spec, kind, oldIds, to) !== null || update?.State === 'paused') {
     await updateServiceSpec(
       engine,

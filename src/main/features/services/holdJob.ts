@@ -26,8 +26,7 @@ export async function holdJob(
   const service = normalizeService(before)
   if (!hasJobLabel(service) || !isRunOnce(service) || replicasOf(spec) === null) return after
   if (replicasOf(spec) === 0 && !(LAST_RUN_LABEL in service.labels)) return after
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const tasks = newestPerSlot(await readTasks(engine, { service: [id] }, names, signal))
+  const tasks = newestPerSlot(await readTasks(engine, { service: [id] }, signal))
   const staysOnNode = async ({ nodeId }: Task): Promise<boolean> => {
     if (nodeId === null) return true
     const node = await orNull(getNode(engine, nodeId, signal))

@@ -29,8 +29,7 @@ export async function readStackServices(
     .sort((a, b) => byName(a.service.name, b.service.name))
   if (members.length === 0) throw new AppError('engine.notFound', `There is no stack named ${stack}.`)
   const { nodes } = await tools.clusterState(signal)
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const tasks = Map.groupBy(await readTasks(engine, filters, names, signal), ({ serviceId }) => serviceId)
+  const tasks = Map.groupBy(await readTasks(engine, filters, signal), ({ serviceId }) => serviceId)
   const context = { nodes, exits: noExits, now: Date.now() }
   return members.map(({ raw, service }) => ({
     raw,

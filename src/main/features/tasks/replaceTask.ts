@@ -219,7 +219,7 @@ function watchReplacement({ service, task }: ReplacementPlan, tools: StepTools):
     resume: () => {},
     poll: async (engine, nodes, signal) => {
       const names = { service: () => service, nodeName: (id: string) => nodes.get(id)?.hostname }
-      const all = await readTasks(engine, { service: [service.id] }, names, signal)
+      const all = await readTasks(engine, { service: [service.id] }, signal, names)
       const replacements = all
         .filter(
           ({ id, slot, nodeId, createdAt }) =>

@@ -53,6 +53,8 @@ export interface TaskNames {
   readonly shared?: (text: string) => string
 }
 
+export const NO_NAMES: TaskNames = { service: () => undefined, nodeName: () => undefined }
+
 /**
  * Null if the task belongs to no service.
  * @throws AppError `engine.failed` if `raw` is not a valid task

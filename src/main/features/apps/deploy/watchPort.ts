@@ -105,9 +105,8 @@ async function inspectNewestTask(
   signal: AbortSignal,
   isPortKnown: boolean,
 ): Promise<TaskInspection | null> {
-  const names = { service: () => undefined, nodeName: () => undefined }
   const filters = { service: [id], 'desired-state': ['running'] }
-  const tasks = await readTasks(await stepTools.engine(signal), filters, names, signal)
+  const tasks = await readTasks(await stepTools.engine(signal), filters, signal)
   const task = tasks
     .filter((each) => each.image === image && each.containerId !== null)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))[0]

@@ -180,12 +180,10 @@ async function* verifyService(
   // Read the tasks from Docker, because the cached cluster state may still list tasks from before the
   // restore.
   const filters = { service: [service.id], 'desired-state': ['running'] }
-  const names = { service: () => undefined, nodeName: () => undefined }
   let reason = 'it has no running task'
   for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
-    const tasks = (yield* retryRequest(steps, signal, (engine, limit) =>
-      readTasks(engine, filters, names, limit),
-    ))?.value
+    const tasks = (yield* retryRequest(steps, signal, (engine, limit) => readTasks(engine, filters, limit)))
+      ?.value
     if (tasks === undefined) return null
     const running = tasks.filter(({ state }) => state === 'running')
     const areAllRunning = running.length > 0 && running.length === tasks.length

@@ -32,7 +32,7 @@ export async function readDrainContext(
   const names = { service: () => undefined, nodeName: () => node.hostname }
   // Include `complete`, because that is the desired state of a job's tasks even while they are running.
   const filters = { node: [node.id], 'desired-state': ['running', 'complete'] }
-  const currentTasks = liveTasks(await readTasks(engine, filters, names, signal))
+  const currentTasks = liveTasks(await readTasks(engine, filters, signal, names))
   const cachedTasks = [...state.tasks.values()]
   const serviceIds = new Set(
     [...cachedTasks.filter(({ nodeId }) => nodeId === node.id), ...currentTasks].map(

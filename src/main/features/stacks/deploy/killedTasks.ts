@@ -11,13 +11,9 @@ export async function describeKilledTasks(
   signal: AbortSignal,
 ): Promise<string | null> {
   if (!live || !project || typeof spec.TaskTemplate?.ContainerSpec?.StopGracePeriod === 'number') return null
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const tasks = await readTasks(
-    engine,
-    { service: [live.id], 'desired-state': ['shutdown'] },
-    names,
-    signal,
-  ).catch(() => [])
+  const tasks = await readTasks(engine, { service: [live.id], 'desired-state': ['shutdown'] }, signal).catch(
+    () => [],
+  )
   return tasks.some(
     ({ state, exitCode, version }) => state === 'shutdown' && exitCode === KILLED && version > live.version,
   )

@@ -224,83 +224,49 @@ write() {
   echo
 }`
 
-const keepSubpath = (path: string) =>
-  `[ -e ${quote(path)} ] || [ -L ${quote(path)} ] || folder ${quote(path)}`
-
-/** Each file changes in one step. After an interruption, the next update finds the rest. */
+/**
+ * Each file changes in one step. After an interruption, the next update finds the rest.
+ * @param manifest omitted to bring back the files in the snapshot's folder `previous`, with their owners and modes
+ */
 export async function applyChanges(
   shell: VolumeShell,
-  { write, remove }: FolderChanges,
-  {
-    digest,
-    manifest,
-    subpaths,
-  }: { readonly digest: string; readonly manifest: Manifest; readonly subpaths: readonly string[] },
+  { write, remove }: Pick<FolderChanges, 'write' | 'remove'>,
+  { digest, subpaths }: { readonly digest: string; readonly subpaths: readonly string[] },
+  manifest: Manifest | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   const text = [
-    `files=$PWD/${digest}/files; cd volume`,
+    `files=$PWD/${digest}/${manifest ? 'files' : 'previous'}; cd volume`,
     REMOVE,
     WRITE,
     ...remove.map((path) => `remove ${quote(path)}`),
     ...write.map((path) => {
-      const { link, isExecutable } = manifest.get(path) ?? {}
-      return `write ${quote(path)} ${link ? `link ${quoteText(link)}` : isExecutable ? '0111' : '0'}`
+      const { link, isExecutable } = manifest?.get(path) ?? {}
+      const mode = link ? `link ${quoteText(link)}` : isExecutable ? '0111' : '0'
+      return `write ${quote(path)} ${manifest ? mode : 'saved'}`
     }),
-    ...subpaths.map(keepSubpath),
+    ...subpaths.map((path) => `[ -e ${quote(path)} ] || [ -L ${quote(path)} ] || folder ${quote(path)}`),
   ].join('\n')
   if (write.length + remove.length > 0) await runScript(shell, { name: 'update', text }, signal)
 }
 
 /**
- * Copies files of the volume to a new subfolder of `replaced`.
- * @param reader the shell of the user who can read the volume
+ * Copies files and links of the volume, with their owners and modes, to the folder `to`, which it empties first.
+ * @param owner the shell of the user who can read the volume
  */
-export async function saveReplaced(
-  { shell, reader }: { readonly shell: VolumeShell; readonly reader: VolumeShell },
-  subfolder: string,
+export async function saveFiles(
+  { shell, owner }: { readonly shell: VolumeShell; readonly owner: VolumeShell },
+  to: string,
   paths: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const to = `replaced/${subfolder}`
-  await runScript(shell, { name: 'prepare', text: `mkdir -m 777 ${to}` }, signal)
+  if (paths.length === 0) return
+  await runScript(shell, { name: 'prepare', text: `rm -rf ${to}; mkdir -m 777 ${to}` }, signal)
   const text = [
     `to=$PWD/${to}; cd volume`,
-    'save() { mkdir -p "$to/${1%/*}"; cp "$1" "$to/$1"; }',
+    'save() { mkdir -p "$to/${1%/*}"; cp -a "$1" "$to/$1"; echo; }',
     ...paths.map((path) => `save ${quote(path)}`),
     'sync -f "$to" 2>/dev/null || sync',
   ].join('\n')
-  await runScript(reader, { name: 'save', text }, signal)
-}
-
-/** Copies files and links of the volume to the snapshot's folder `previous`, with their owners and modes. */
-export async function savePrevious(
-  { shell, owner }: { readonly shell: VolumeShell; readonly owner: VolumeShell },
-  digest: string,
-  paths: readonly string[],
-  signal: AbortSignal,
-): Promise<void> {
-  const to = `${digest}/previous`
-  await runScript(shell, { name: 'prepare', text: `rm -rf ${to}; mkdir -m 777 ${to}` }, signal)
-  const save = 'save() { mkdir -p "$to/${1%/*}"; cp -a "$1" "$to/$1"; echo; }'
-  const text = [`to=$PWD/${to}; cd volume`, save, ...paths.map((path) => `save ${quote(path)}`)].join('\n')
   await runScript(owner, { name: 'save', text }, signal)
-}
-
-/** Deletes the `added` files, and brings back the files that `savePrevious` copied. */
-export async function restorePrevious(
-  shell: VolumeShell,
-  { digest, subpaths }: { readonly digest: string; readonly subpaths: readonly string[] },
-  { added, saved }: Readonly<Record<'added' | 'saved', readonly string[]>>,
-  signal: AbortSignal,
-): Promise<void> {
-  const text = [
-    `files=$PWD/${digest}/previous; cd volume`,
-    REMOVE,
-    WRITE,
-    ...added.map((path) => `remove ${quote(path)}`),
-    ...saved.map((path) => `write ${quote(path)} saved`),
-    ...subpaths.map(keepSubpath),
-  ].join('\n')
-  await runScript(shell, { name: 'update', text }, signal)
 }

@@ -1,7 +1,7 @@
 // Undoes the update of a folder's volume. It needs no earlier snapshot, because it saves the files that change.
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { toMount, toSnapshot, type WithHelper } from './folderHelper.ts'
-import { readFiles, restorePrevious, savePrevious } from './folderScripts.ts'
+import { applyChanges, readFiles, saveFiles } from './folderScripts.ts'
 import { updateFolder, type FolderUpdate } from './updateFolder.ts'
 
 const FILE_OR_LINK = /^(link)?[0-9a-f]{32}$/
@@ -18,7 +18,7 @@ export function trackFolderUpdate(update: FolderUpdate, withHelper: WithHelper, 
     apply: (signal: AbortSignal) =>
       updateFolder(update, withHelper, signal, async (shells, paths, found) => {
         const existing = new Set(paths.filter((path) => FILE_OR_LINK.test(found.get(path) ?? '')))
-        if (isRevertible && existing.size > 0) await savePrevious(shells, digest, [...existing], signal)
+        if (isRevertible) await saveFiles(shells, `${digest}/previous`, [...existing], signal)
         for (const path of paths) changed.set(path, existing.has(path))
       }),
     revert: (signal: AbortSignal) => {
@@ -38,7 +38,7 @@ export function trackFolderUpdate(update: FolderUpdate, withHelper: WithHelper, 
         const { added = [], saved = [] } = Object.groupBy(paths, (path) =>
           changed.get(path) ? 'saved' : 'added',
         )
-        await restorePrevious(owner, update, { added, saved }, signal)
+        await applyChanges(owner, { write: saved, remove: added }, update, undefined, signal)
         changed.clear()
         return `${pluralize(saved.length, 'file')} restored, ${added.length} deleted`
       })

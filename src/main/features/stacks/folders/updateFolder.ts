@@ -138,10 +138,9 @@ export function updateFolder(
           { hint: 'Deploy again, and choose a version in the plan.' },
         )
       const subfolder = new Date().toISOString().replaceAll(/\.\d+|:/g, '')
-      if (replaced.length > 0)
-        await scripts.saveReplaced({ shell, reader: owner }, subfolder, replaced, signal)
+      await scripts.saveFiles({ shell, owner }, `replaced/${subfolder}`, replaced, signal)
       await beforeWrite?.({ shell, owner }, [...write, ...remove], found)
-      await scripts.applyChanges(owner, changes, { ...update, manifest: versions.next }, signal)
+      await scripts.applyChanges(owner, changes, update, versions.next, signal)
       const saved = replaced.length > 0 ? `. The replaced files are in ${replacedVolume}/${subfolder}` : ''
       return `${pluralize(write.length, 'file')} written, ${remove.length} deleted${saved}`
     },

@@ -147,8 +147,7 @@ async function readLastRun(
   { engine, history }: MigrationDeps,
   signal: AbortSignal,
 ): Promise<LastRun> {
-  const names = { service: () => undefined, nodeName: () => undefined }
-  const lastRun = findLastRun(spec, newestPerSlot(await readTasks(engine, { service: [id] }, names, signal)))
+  const lastRun = findLastRun(spec, newestPerSlot(await readTasks(engine, { service: [id] }, signal)))
   if (lastRun !== null) return lastRun
   // Swarm has deleted the tasks, for example with their node. The deploy that ran them has the result.
   const deploy = history.find(({ document }) =>

@@ -108,12 +108,10 @@ export function waitForTasksStep(
       const status = yield* watch(tools, signal, {
         resume: () => {},
         poll: async (engine, nodes, each): Promise<PollStatus> => {
-          const tasks = await readTasks(
-            engine,
-            { label: [`${STACK_LABEL}=${stack}`] },
-            { service: () => undefined, nodeName: (id) => nodes.get(id)?.hostname },
-            each,
-          )
+          const tasks = await readTasks(engine, { label: [`${STACK_LABEL}=${stack}`] }, each, {
+            service: () => undefined,
+            nodeName: (id) => nodes.get(id)?.hostname,
+          })
           const active = tasks.filter(
             ({ serviceId, phase }) =>
               ids.has(serviceId) && (phase === 'running' || phase === 'starting' || phase === 'stopping'),

@@ -67,7 +67,7 @@ async function* pollRun(
     const tasks = yield* retryRequest(
       tools,
       stop,
-      (engine, signal) => readTasks(engine, { service: [id] }, names, signal),
+      (engine, signal) => readTasks(engine, { service: [id] }, signal, names),
       CONNECTION_TIMEOUT_MS,
     )
     const lost = newestPerSlot(tasks?.value ?? []).find(

@@ -131,8 +131,7 @@ async function updateBackupRules(
     // The old and new volumes have the same name, so tell them apart by node. Tasks outside the destination
     // nodes use the old volume.
     const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }
-    const names = { service: () => undefined, nodeName: () => undefined }
-    const tasks = await readTasks(engine, filters, names, signal)
+    const tasks = await readTasks(engine, filters, signal)
     return tasks.some(({ nodeId }) => nodeId !== null && !nodes.some(({ id }) => id === nodeId))
   }
   // If the check fails, assume that the old volume is still in use, so that both volumes are backed up.
