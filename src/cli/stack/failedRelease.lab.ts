@@ -1,7 +1,7 @@
 // Visits a site after its migration has failed, and after its deploy was killed.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync } from 'node:fs'
+import { chmodSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../e2e/lab/freshLab.ts'
@@ -53,9 +53,10 @@ describe.skipIf(!canStartLab)('a failed release', { timeout: 600_000 }, () => {
     const first = repository.commit('First', {}).slice(0, 7)
     await run(0, 'up', '--before', 'web=sh /site/migrate.sh')
     const site = await visit(8080, 'cgi-bin/site?upload=cat.jpg')
+    const key = readFileSync(join(lab.folder, 'node2/host_key.pub'), 'utf8').split(' ', 2).join(' ')
     const app = await connectTestApp(
       () => lab.ssh('node1'),
-      () => [],
+      () => [{ host: lab.address('node2'), port: 22, key }],
     )
     onTestFinished(async () => void (await app.close()))
     const listProblems = async () =>

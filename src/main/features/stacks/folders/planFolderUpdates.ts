@@ -248,7 +248,8 @@ function listAppliedDigests(
   firstFill = '',
 ): string[] {
   const digestOf = ({ document }: StoredRevision) => readProjectRecord(document.source)?.folders[folder] ?? ''
-  const recent = listSinceLastSuccess(history)
+  // A saved edit has no plan, and writes no files.
+  const recent = listSinceLastSuccess(history.filter(({ document }) => document.plan !== null))
   const success = recent.find(({ revision }) => revision.outcome === 'converged')
   const users = live.filter(({ spec }) => listMounts(spec).some(({ Source }) => Source === volume))
   const running = users.flatMap(({ spec }) =>

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest'
 import { sourceOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
+import { sampleService, sampleTask } from '../../../../testing/shared/samples.ts'
 import { stub } from '../../../../testing/stub.ts'
+import { findLiveMarks } from './liveMarks.ts'
+import { fingerprintOf } from './revisionImages.ts'
 import { hasOlderFiles, hasRestoredFiles } from './restoredFiles.ts'
 import type { RevisionStamps, StoredRevision } from './revisionTable.ts'
 
@@ -30,4 +33,32 @@ test('restored files last until the next deploy, also if it adds no revision', (
   expect(hasRestoredFiles([revisionOf(3, 'a'), restored])).toBe(false)
   expect(hasRestoredFiles([revisionOf(1, 'a', { restoredAtMs: 2, repeatedAtMs: 3 })])).toBe(false)
   expect(hasRestoredFiles([revisionOf(1, 'a')])).toBe(false)
+})
+
+test.each([
+  ['killed', '2 partly, 1 partly'],
+  ['reverted', '1 all'],
+  ['killed, edit', '3 partly, 2 partly'],
+  ['reverted, edit', '3 all'],
+  ['killed, reverted', '2 partly, 1 partly'],
+])('the live revisions name the files in the volume after: %s', (events, expected) => {
+  const history = ['deployed', ...events.split(', ')].map((event, index): StoredRevision => {
+    const isLive = event === 'deployed' || event === 'edit'
+    const { document, stamps } = revisionOf(
+      1,
+      isLive ? 'a' : `b${index}`,
+      event === 'reverted' ? { revertedAtMs: 1 } : {},
+    )
+    const digests = { web: { image: fingerprintOf(isLive ? 'web:1' : 'web:2') ?? '' } }
+    return {
+      revision: stub({ stack: 'shop', number: index + 1, outcome: isLive ? 'converged' : 'failed' }),
+      document: { ...document, digests, plan: event === 'edit' ? null : stub({ findings: [] }) },
+      stamps,
+    }
+  })
+  const web = sampleService({ name: 'web', stack: 'shop', image: 'web:1' })
+  const task = sampleTask({ serviceId: web.id, image: 'web:1' })
+  const state = { services: new Map([[web.id, web]]), tasks: new Map([[task.id, task]]) }
+  const marks = [...findLiveMarks(history.toReversed(), state)]
+  expect(marks.map(([{ revision }, mark]) => `${revision.number} ${mark}`).join(', ')).toBe(expected)
 })
