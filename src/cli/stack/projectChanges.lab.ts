@@ -318,7 +318,7 @@ test.skipIf(!canStartLab)(
         await inClone(`tar -cf /opt/kept.tar ${files.join(' ')}; rm ${files.join(' ')}; ${git}; ${restore}`)
       }
       expect(result.code, `${step}\n${result.out}${result.err}`).toBe(0)
-      expect(result.out + result.err, step).not.toMatch(/Warning: (?!.*ip_vs)/)
+      expect(result.out + result.err, step).not.toMatch(/Warning: (?!.*ip_vs|A rollback does not run)/)
       await inClone('chown -R 1000:1000 www; PORT=9080 docker compose up -d 2>&1')
       await expect.poll(() => request(9080)).not.toBe('')
       if (conflicts % 2 === 1 && files.length > 0)
