@@ -6,7 +6,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { openDestination } from '../../../../testing/backups/labDestination.ts'
-import { requestFromNodes } from '../../../../testing/compose/notesProject.ts'
+import {
+  migrationFiles,
+  notesFiles,
+  requestFromNodes,
+  staticFiles,
+  writeNotesFiles,
+} from '../../../../testing/compose/notesProject.ts'
 import { libraryFiles, siteFiles } from '../../../../testing/compose/siteProject.ts'
 import { connectTestApp, formatOperation } from '../../../../testing/lab/labApp.ts'
 import { createProjectFolder, labTerminal } from '../../../../testing/stacks/projectFolder.ts'
@@ -217,6 +223,28 @@ CMD ["sleep", "1000"]`,
     expect(await sh('docker volume ls -qf name=restored_www_files')).not.toBe('')
     expect(await storage.listFiles()).not.toContainEqual(expect.stringContaining('_files_'))
   })
+
+  test.skipIf(!hasRelease)(
+    'of a project with builds and migrations restart nothing after version 0.5',
+    async () => {
+      await lab.lab('databases')
+      await lab.lab('sqlite')
+      const old = (await importRelease(RELEASE_05)).createProjectFolder('notes', {}, labTerminal(lab, [1]))
+      const files = { ...notesFiles, ...staticFiles(25, 'page'), ...migrationFiles(2) }
+      writeNotesFiles(old.folder, { ...files, '.env': 'PORT=8090\nSTATIC_PORT=8091\n' })
+      new TestRepository(old.folder).commit('Start')
+      const first = await old.run(['up', '--before', 'web=true'])
+      expect(first.code, first.out + first.err).toBe(0)
+      const tasks = await sh('docker stack ps -q notes | sort')
+
+      const { code, out, err } = await createProjectFolder('other', {}, labTerminal(lab, [1])).run('up', {
+        cwd: old.folder,
+      })
+
+      expect(code, out + err).toBe(0)
+      expect(await sh('docker stack ps -q notes | sort'), out + err).toBe(tasks)
+    },
+  )
 
   test.skipIf(!hasRelease)(
     'that version 0.5 filled get executable files and links with their next change',
