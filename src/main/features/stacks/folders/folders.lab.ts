@@ -233,7 +233,7 @@ CMD ["sleep", "1000"]`,
       const files = { ...notesFiles, ...staticFiles(25, 'page'), ...migrationFiles(2) }
       writeNotesFiles(old.folder, { ...files, '.env': 'PORT=8090\nSTATIC_PORT=8091\n' })
       new TestRepository(old.folder).commit('Start')
-      const first = await old.run(['up', '--before', 'web=true'])
+      const first = await old.run(['up', '--before', 'web=busybox true'])
       expect(first.code, first.out + first.err).toBe(0)
       const tasks = await sh('docker stack ps -q notes | sort')
 
