@@ -409,7 +409,7 @@ describe('rolling back', () => {
 
     swarm.services = [live('shop_web'), live('shop_extra'), live('shop_left')]
     const unpruned = await back(id)
-    expect(verbs(unpruned)).toMatchObject({ shop_extra: 'leave', shop_left: 'leave' })
+    expect(verbs(unpruned)).toMatchObject({ shop_extra: 'remove', shop_left: 'leave' })
     expect(unpruned.plan.findings.map(({ code }) => code)).toContain('plan.notInFile')
   })
 })
