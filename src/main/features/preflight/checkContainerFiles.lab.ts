@@ -180,7 +180,8 @@ describe.skipIf(!canStartLab)('files in a project’s container', { timeout: 400
       'node2',
       'docker run --rm -v named_instance:/v registry.lab:5000/web:1.0 sh -c "echo r >/v/a.db"',
     )
-    expect(await run('up')).toMatchObject({ code: 0 })
+    const repeated = await run('up')
+    expect(repeated.code, `${(await interrupted).text}\n${repeated.text}`).toBe(0)
     const script = 'cd instance; touch b; echo $VERSION $(ls; cat a.db; stat -c %u:%g . a.db)'
     expect(await inTask('node2', script)).toBe('2 a.db b rows 7:8 7:8')
   })

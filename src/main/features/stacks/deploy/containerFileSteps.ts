@@ -31,7 +31,7 @@ function withVolumes(spec: RawSpec, { after, copies = [] }: PlannedProjectServic
   return withPath(pinned, ['TaskTemplate', 'ContainerSpec', 'Mounts'], mounts)
 }
 
-export function createContainerFileSteps({ pending, tools }: DeployRun) {
+export function createContainerFileSteps({ pending, tools, requests }: DeployRun) {
   const planned: readonly PlannedProjectService[] = pending.projectServices ?? []
   // A migration's container must not take the name of the app's database.
   const services = planned
@@ -39,6 +39,10 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     .toSorted((a, b) => Number(runsOnce(a.after)) - Number(runsOnce(b.after)))
   const held = new Set<PlannedProjectService>()
   const copied = new Set<PlannedProjectService>()
+  /** The services that a killed deploy had stopped. Their update removes the constraint. */
+  const heldEarlier = new Set<PlannedProjectService>()
+  const isStopped = (service: PlannedProjectService): boolean =>
+    held.has(service) || (heldEarlier.has(service) && !requests.mayHaveChanged(service.name))
   const origins: FileOrigins = new Map()
 
   const setHold = (
@@ -96,7 +100,7 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
     for (const { containerId } of stopped) rest.delete(containerId)
     await copy([...rest.values()])
     copied.add(service)
-    if (isHeld) held.add(service)
+    if (isHeld) heldEarlier.add(service)
     return {
       state: 'done',
       detail: renamedCount > 0 ? 'Files whose name was taken are saved as from-ID.NAME' : '',
@@ -122,6 +126,7 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
       // The second update replaces the held spec as Docker's previous version.
       for (const _ of [1, 2])
         yield* setHold(service, copied.has(service) ? 'releaseWithVolumes' : 'release', context, stop)
+      heldEarlier.delete(service)
       return { state: 'done', detail: '' }
     },
   })
@@ -129,9 +134,9 @@ export function createContainerFileSteps({ pending, tools }: DeployRun) {
   return {
     phases: services.map((each): StepsPhase => ({
       steps: [copyStep(each)],
-      afterFailure: () => (held.has(each) ? [releaseStep(each)] : []),
+      afterFailure: () => (isStopped(each) ? [releaseStep(each)] : []),
       explainFailure: ({ detail }) =>
-        held.has(each) ? { detail: `${detail}. ${each.name} stays stopped until you deploy again` } : {},
+        isStopped(each) ? { detail: `${detail}. ${each.name} stays stopped until you deploy again` } : {},
     })),
     /** Restores the spec first, because Docker keeps it as the version to roll back to. */
     afterHold: (name: string, step: Step): Step => ({

@@ -57,7 +57,10 @@ describe.skipIf(!hasVm)('a mounted folder on a share', { timeout: 900_000 }, () 
       'www/old.html': null,
       'www/new/page.html': 'new\n',
     })
-    await run('up --replace-file www/index.html')
+    const before = request()
+    const failed = await project.run('up --replace-file www/index.html --before web=missing --timeout 15m')
+    expect([failed.err, request()]).toEqual([expect.stringContaining('files of www are back'), before])
+    await run('up --replace-file www/index.html --before web=none')
     expect(request()).toEqual(['hello', './index.html:index 1', './new/page.html:new', ...uploads])
     await run('rollback')
     expect(request()).toEqual(['hello', './index.html:index 0', './old.html:old', ...uploads])
