@@ -70,7 +70,7 @@ export const servedEarly = (volume: string): PlanFinding => ({
   ...NO_PLACE,
   severity: 'note',
   code: 'plan.filesBeforeMigration',
-  message: `The new files in ${volume} are in use while the migration runs. If it fails, they are reverted.`,
+  message: `The new files in ${volume} are in use while the migration runs.`,
   hint: '',
 })
 
