@@ -5,6 +5,7 @@ import { chmodSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../e2e/lab/freshLab.ts'
+import { HOLD_CONSTRAINT } from '../../shared/model/swarm/stoppedService.ts'
 import { requestFromNodes } from '../../testing/compose/notesProject.ts'
 import { siteCompose, siteFiles } from '../../testing/compose/siteProject.ts'
 import { connectTestApp } from '../../testing/lab/labApp.ts'
@@ -96,10 +97,13 @@ describe.skipIf(!canStartLab)('a failed release', { timeout: 600_000 }, () => {
     expect(await run(0, 'status', 'site')).toContain(`Revision 4 is live: ${first}`)
   })
 
-  test('leaves the old image with the volume that has its uploads', async () => {
-    const { repository, run } = open('kept', {
+  test.each([
+    ['kept', 8081],
+    ['killed', 8082],
+  ])('leaves the old image with the volume that has its uploads: %s', async (stack, port) => {
+    const { repository, run } = open(stack, {
       'compose.yaml': `services:
-  web: { build: ., volumes: [.:/app], ports: [{ target: 80, published: 8081, mode: host }], ${QUICK} }`,
+  web: { build: ., volumes: [.:/app], ports: [{ target: 80, published: ${port}, mode: host }], ${QUICK} }`,
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nCOPY . /app\nCMD ["httpd", "-f", "-h", "/app"]\n',
       'migrate.sh': 'true',
       version: 'one',
@@ -108,16 +112,28 @@ describe.skipIf(!canStartLab)('a failed release', { timeout: 600_000 }, () => {
     await run(0, 'up', '--before', 'web=sh /app/migrate.sh')
     const upload = (name: string) =>
       run(0, 'exec', '-T', 'web', 'sh', '-c', `mkdir -p /app/uploads; echo ${name} >/app/uploads/${name}.jpg`)
-    const read = (...paths: string[]) => Promise.all(paths.map((path) => visit(8081, path)))
+    const read = (...paths: string[]) => Promise.all(paths.map((path) => visit(port, path)))
     await upload('cat')
+    // A deploy that is killed during the copy leaves this constraint.
+    if (stack === 'killed')
+      await lab.exec(
+        'node1',
+        'docker',
+        'service',
+        'update',
+        '-d',
+        '--constraint-add',
+        HOLD_CONSTRAINT,
+        'killed_web',
+      )
 
     repository.commit('Break the migration', { 'migrate.sh': 'exit 3', version: 'two' })
     await run(1, 'up', '--choose', 'services.web.dataFolders=keep:/app/uploads')
     await expect.poll(() => read('version', 'uploads/cat.jpg'), { timeout: 60_000 }).toEqual(['one', 'cat'])
-    expect(await run(1, 'status', 'kept')).toContain('Revision 1 is live')
+    expect(await run(1, 'status', stack)).toContain('Revision 1 is live')
     await upload('dog')
     // The earlier revision has no volume.
-    expect(await run(1, 'rollback')).toContain('kept_uploads')
+    expect(await run(1, 'rollback')).toContain(`${stack}_uploads`)
 
     repository.commit('Repair it', { 'migrate.sh': 'true' })
     expect(await run(0, 'up')).not.toMatch(/Warning: (?!.*ip_vs)/)

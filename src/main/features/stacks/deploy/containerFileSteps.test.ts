@@ -1,6 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { errorResponse, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { stub } from '../../../../testing/stub.ts'
+import { HOLD_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
+import { RequestLog } from './requestLog.ts'
 import { createContainerFileSteps } from './containerFileSteps.ts'
 
 /** Returns what the step did until its first request to a node failed. */
@@ -49,3 +51,19 @@ test('copies a container’s files only after its task has stopped, because it m
 test('does not stop a task if a node of the copy is unreachable', async () => {
   expect(await runCopy(false)).toEqual([])
 })
+
+test.each([
+  [[HOLD_CONSTRAINT], { detail: 'Failed. web stays stopped until you deploy again' }],
+  [[], {}],
+])(
+  'restarts nothing before the copy, and names a service that is stopped: %j',
+  (Constraints, explanation) => {
+    const spec = { TaskTemplate: { Placement: { Constraints } } }
+    const projectServices = [{ name: 'web', before: spec, after: spec, copies: [{}] }]
+    const [phase] = createContainerFileSteps(
+      stub({ pending: { projectServices }, requests: new RequestLog() }),
+    ).phases
+    expect(phase?.afterFailure?.()).toEqual([])
+    expect(phase?.explainFailure?.(stub({ detail: 'Failed' }))).toEqual(explanation)
+  },
+)

@@ -31,18 +31,20 @@ function withVolumes(spec: RawSpec, { after, copies = [] }: PlannedProjectServic
   return withPath(pinned, ['TaskTemplate', 'ContainerSpec', 'Mounts'], mounts)
 }
 
+/** Whether an earlier deploy stopped the service, and was killed before it removed its constraint. */
+const wasLeftStopped = ({ before }: PlannedProjectService): boolean =>
+  before.TaskTemplate?.Placement?.Constraints?.includes(HOLD_CONSTRAINT) === true
+
 export function createContainerFileSteps({ pending, tools, requests }: DeployRun) {
   const planned: readonly PlannedProjectService[] = pending.projectServices ?? []
   // A migration's container must not take the name of the app's database.
   const services = planned
     .filter(({ copies }) => copies?.length)
     .toSorted((a, b) => Number(runsOnce(a.after)) - Number(runsOnce(b.after)))
-  const held = new Set<PlannedProjectService>()
+  const held = new Set(services.filter(wasLeftStopped))
   const copied = new Set<PlannedProjectService>()
-  /** The services that a killed deploy had stopped. Their update removes the constraint. */
-  const heldEarlier = new Set<PlannedProjectService>()
   const isStopped = (service: PlannedProjectService): boolean =>
-    held.has(service) || (heldEarlier.has(service) && !requests.mayHaveChanged(service.name))
+    held.has(service) && !requests.mayHaveChanged(service.name)
   const origins: FileOrigins = new Map()
 
   const setHold = (
@@ -83,9 +85,7 @@ export function createContainerFileSteps({ pending, tools, requests }: DeployRun
     const stopped = first.filter(({ isRunning }) => !isRunning)
     await copy(stopped)
     if (first.length > stopped.length) yield { detail: 'Stopping its tasks' }
-    // A killed deploy leaves its constraint, which the service's update then removes.
-    const isHeld = service.before.TaskTemplate?.Placement?.Constraints?.includes(HOLD_CONSTRAINT)
-    if (!isHeld && !runsOnce(service.before) && !(yield* setHold(service, 'hold', context, stop)))
+    if (!held.has(service) && !runsOnce(service.before) && !(yield* setHold(service, 'hold', context, stop)))
       return { state: 'stopped' }
     const last = await waitUntil({
       read,
@@ -100,7 +100,6 @@ export function createContainerFileSteps({ pending, tools, requests }: DeployRun
     for (const { containerId } of stopped) rest.delete(containerId)
     await copy([...rest.values()])
     copied.add(service)
-    if (isHeld) heldEarlier.add(service)
     return {
       state: 'done',
       detail: renamedCount > 0 ? 'Files whose name was taken are saved as from-ID.NAME' : '',
@@ -126,7 +125,6 @@ export function createContainerFileSteps({ pending, tools, requests }: DeployRun
       // The second update replaces the held spec as Docker's previous version.
       for (const _ of [1, 2])
         yield* setHold(service, copied.has(service) ? 'releaseWithVolumes' : 'release', context, stop)
-      heldEarlier.delete(service)
       return { state: 'done', detail: '' }
     },
   })
@@ -134,7 +132,9 @@ export function createContainerFileSteps({ pending, tools, requests }: DeployRun
   return {
     phases: services.map((each): StepsPhase => ({
       steps: [copyStep(each)],
-      afterFailure: () => (isStopped(each) ? [releaseStep(each)] : []),
+      // Each restart can make Swarm delete a stopped container, so a second deploy must copy the files first.
+      afterFailure: () =>
+        isStopped(each) && (copied.has(each) || !wasLeftStopped(each)) ? [releaseStep(each)] : [],
       explainFailure: ({ detail }) =>
         isStopped(each) ? { detail: `${detail}. ${each.name} stays stopped until you deploy again` } : {},
     })),
@@ -142,7 +142,9 @@ export function createContainerFileSteps({ pending, tools, requests }: DeployRun
     afterHold: (name: string, step: Step): Step => ({
       ...step,
       async *run(context, stop) {
-        for (const each of held) if (each.name === name) yield* setHold(each, 'release', context, stop)
+        // An earlier deploy's constraint is part of the plan, so the update removes it.
+        for (const each of held)
+          if (each.name === name && !wasLeftStopped(each)) yield* setHold(each, 'release', context, stop)
         return yield* step.run(context, stop)
       },
     }),
