@@ -65,6 +65,8 @@ export interface ActionFormProps {
   readonly showDetails?: boolean
   /** Renders content below the error, such as a button that lets the user proceed. */
   readonly afterError?: (refusal: AppErrorData) => ReactNode
+  /** The fields whose errors `children` show. The form does not repeat those errors. */
+  readonly errorFields?: readonly string[]
   /** Whether `children` contain a field to focus. Default: true if there are children. */
   readonly hasField?: boolean
   /** The actions to save in an automation rule, if they differ from `actions`. */
@@ -232,7 +234,7 @@ function PreviewedForm(props: ActionFormProps) {
         !isConsentMissing &&
         (isEditing ? isDebouncing : isPreviewPending && (isDebouncing || error === null))
       }
-      error={refusal}
+      error={props.errorFields?.includes(refusal?.field ?? '') ? null : refusal}
       {...(run.errorTitle === undefined ? {} : { errorTitle: run.errorTitle })}
       errorAction={
         canRecheck ? (
