@@ -10,6 +10,7 @@ export type SidebarPage =
   | 'Services'
   | 'Stacks'
   | 'Secrets & configs'
+  | 'Sites'
   | 'Networks'
   | 'Activity'
   | 'Cluster'

@@ -27,6 +27,7 @@ export const demoRoutes = [
   'storage/+shares',
   'secrets',
   'secrets/config/monitoring_prometheus-yml',
+  'sites',
   'networks',
   'networks/ingress',
   'images',

@@ -65,6 +65,7 @@ for (const { colorScheme, ...size } of windows) {
       'services',
       'stacks',
       'apps',
+      'sites',
       'networks',
       'images',
     ] as const) {

@@ -96,6 +96,10 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/apps/AppPage.tsx')).AppPage }),
   },
   {
+    path: 'sites',
+    lazy: async () => ({ Component: (await import('./features/sites/SitesPage.tsx')).SitesPage }),
+  },
+  {
     path: 'storage',
     lazy: async () => ({ Component: (await import('./features/storage/StoragePage.tsx')).StoragePage }),
   },

@@ -14,6 +14,7 @@ import {
   IconPhoto,
   IconServer2,
   IconStack2,
+  IconWorld,
   type TablerIcon,
 } from '@tabler/icons-react'
 import { matchPath } from 'react-router'
@@ -161,6 +162,14 @@ export const clusterPages: readonly ClusterPage[] = [
     title: ':name',
     manual: 'reference/apps#deploy-a-new-version',
     manualByTab: monitoringTabs,
+  },
+  {
+    path: 'sites',
+    title: 'Sites',
+    manual: 'reference/monitoring#site-checks',
+    icon: IconWorld,
+    keywords: 'domains certificates uptime outages addresses websites dns https ssl tls',
+    ...scoped,
   },
   {
     path: 'nodes',

@@ -80,6 +80,7 @@ export const address = {
   newApp: (connectionId: string) => clusterPath(connectionId, 'apps', '+new'),
   app: (connectionId: string, app: string) => clusterPath(connectionId, 'apps', app),
   appLogs: (connectionId: string, app: string) => clusterPath(connectionId, 'apps', app, 'logs'),
+  sites: (connectionId: string) => clusterPath(connectionId, 'sites'),
   storage: (connectionId: string) => clusterPath(connectionId, 'storage'),
   /** Volume names cannot start with a plus sign, so `+new` never collides with a volume's URL. */
   newVolume: (connectionId: string) => clusterPath(connectionId, 'storage', '+new'),

@@ -136,10 +136,12 @@ export async function checkSite(
   )
   const lacksIpv6 =
     works && check.status === 'ok' && (await tools.failsOverIpv6?.(target, signal).catch(() => false))
+  const { names, fingerprint } = response?.certificate ?? {}
   return {
     ...result,
     check: {
       ...check,
+      certificate: check.certificate && { ...check.certificate, names, fingerprint },
       ...(lacksIpv6 && IPV6_WARNING),
       ...(response && { code: response.code, responseMs: response.responseMs }),
     },

@@ -20,6 +20,7 @@ export interface Certificate {
   readonly trusted: boolean
   readonly matchesHost?: boolean
   readonly subject: string
+  readonly names?: string[]
   readonly issuer: string
   readonly validFrom?: Date
   readonly validTo: Date
@@ -214,6 +215,9 @@ function certificateOf(socket: TLSSocket, host: string): Certificate {
     trusted: socket.authorized,
     matchesHost: tls.checkServerIdentity(host, peer) === undefined,
     subject: formatList([subject?.CN ?? []].flat()),
+    names: (peer.subjectaltname ?? '')
+      .split(', ')
+      .flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? []),
     issuer: formatList([issuer?.O ?? issuer?.CN ?? []].flat()),
     validFrom: new Date(validFrom),
     validTo: new Date(validTo),

@@ -16,7 +16,6 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { AppMenuItems } from './AppMenu.tsx'
 import { appColumns, appStatus, type AppRow } from './appColumns.tsx'
 import classes from './AppsPage.module.css'
-import { AddressListPanel } from './AddressListPanel.tsx'
 import { InfrastructurePanel } from './InfrastructurePanel.tsx'
 import { typeNames } from './appDisplay.ts'
 import { RecentBuildsPanel } from './RecentBuildsPanel.tsx'
@@ -105,10 +104,7 @@ export function AppsPage() {
       {!isEmpty && (
         <div className={classes.below}>
           <RecentBuildsPanel apps={apps} builds={builds} running={runningDeploys} />
-          <div className={classes.side}>
-            <AddressListPanel apps={apps} />
-            <InfrastructurePanel apps={apps} commits={commits} />
-          </div>
+          <InfrastructurePanel apps={apps} commits={commits} />
         </div>
       )}
     </ListPage>

@@ -103,7 +103,7 @@ const Item = ({ status, name, detail, action }: ItemProps) => (
   </li>
 )
 
-function ProxyItem() {
+export function ProxyItem() {
   const { connection, services, nodes, tasksByService } = useCluster()
   const blocked = useDisabledReason()
   const traefik = services.find(({ image }) => isTraefik(image))

@@ -17,7 +17,7 @@ import { servicesLoadColumns } from '../metrics/metricColumns.tsx'
 import { ServiceReplicas } from '../services/ServiceReplicas.tsx'
 import classes from './AppsPage.module.css'
 import { formatSource, listLiveVersions, type CommitStatus } from './appDisplay.ts'
-import { CertificateLine } from './AddressListPanel.tsx'
+import { CertificateLine } from './CertificateLine.tsx'
 import { SiteLink } from '../siteChecks/SiteLink.tsx'
 
 export interface AppRow {

@@ -29,7 +29,7 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
   {
     page: address.cluster,
     label: 'Site checks',
-    keywords: 'uptime website monitor url https ssl certificate',
+    keywords: 'website monitor url turn off disable',
   },
   { page: address.cluster, label: 'Autolock', keywords: 'lock unlock key encryption' },
   { page: address.cluster, label: 'Shared stack history', keywords: 'revisions team records' },
@@ -53,7 +53,6 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
     label: 'App infrastructure',
     keywords: 'set up traefik reverse proxy https ssl letsencrypt',
   },
-  { page: address.apps, label: 'Addresses and certificates', keywords: 'domains dns https ssl' },
 ]
 
 export const settingsPanels: readonly PagePanel[] = [

@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { sitesQuery } from '../../api/queries.ts'
 
-export const useSitesQuery = (services: readonly Service[]) =>
+const useSitesQuery = (services: readonly Service[]) =>
   useQuery({ ...sitesQuery(useClient(), useConnectionId()), enabled: services.some(mayHaveSites) })
 
 /** Returns the monitored URLs of the given services. Sites that are down come first. */

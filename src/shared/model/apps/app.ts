@@ -218,6 +218,10 @@ export const siteCheck = z.object({
       /** When Traefik renews the certificate. */
       renewsAt: z.iso.datetime(),
       expiresSoon: z.boolean().optional(),
+      /** The DNS names and IP addresses that the certificate covers, such as `*.example.com`. */
+      names: z.array(z.string()).optional(),
+      /** The SHA-256 fingerprint, as uppercase hex pairs with colons. */
+      fingerprint: z.string().optional(),
     })
     .nullable(),
 })
