@@ -4,7 +4,7 @@ import { toSources } from '../access/access.ts'
 import { appAddress } from '../apps/appAddress.ts'
 import { appSource, appType, imagePrefix } from '../model/apps/app.ts'
 import { previewMark } from '../model/apps/appPreview.ts'
-import { domainName, proxySettings } from '../model/apps/proxy.ts'
+import { domainName, maskDnsValues, proxyOptions, proxySettings } from '../model/apps/proxy.ts'
 import { containerPath, replicaCount, serviceName } from '../services/serviceSpec.ts'
 import { proxyDraft, proxyName, proxyNetwork } from '../network/proxyService.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -348,7 +348,8 @@ export const setUpRegistry = describeAction(
 )
 
 /** Starts Traefik, or updates its settings if Swarmdeck has already set it up. */
-export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy'), ...proxySettings.shape }), {
+export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy'), ...proxyOptions.shape }), {
+  withoutSecrets: (action) => (action.dns ? { ...action, dns: maskDnsValues(action.dns, '') } : action),
   checksSitesOf: () => proxyName,
   verb: () => 'Set up',
   labels: ({ node }) => onService('traefik', `Setting up Traefik on ${node}`, `run on ${node}`),

@@ -1,7 +1,7 @@
 // Builds the service definition for Traefik, the reverse proxy in front of apps.
 import { pinnedImage, pinnedVersion } from '../imageTags.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
-import { proxySettings, type ProxySettings } from '../model/apps/proxy.ts'
+import { maskDnsValues, proxyOptions, type ProxyOptions } from '../model/apps/proxy.ts'
 import { serviceDraft, type ServiceDraft } from '../services/serviceSpec.ts'
 
 export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`
@@ -34,12 +34,22 @@ export function isTooOldFor(engineVersion: string, image: string): boolean {
 
 const proxyLabelKey = 'swarmdeck.proxy'
 /** Returns null if Swarmdeck did not set up this Traefik service. */
-export const readProxySettings = (labels: Readonly<Record<string, string>>): ProxySettings | null =>
-  parseJsonLabel(proxySettings, labels[proxyLabelKey])
+export const readProxySettings = (labels: Readonly<Record<string, string>>): ProxyOptions | null =>
+  parseJsonLabel(proxyOptions, labels[proxyLabelKey])
 
-export const proxyLabels = ({ node, email, staging, redirect, domain }: ProxySettings) => ({
-  [proxyLabelKey]: JSON.stringify({ node, email, staging, redirect, domain }),
+export const proxyLabels = ({ node, email, staging, redirect, domain, dns }: ProxyOptions) => ({
+  [proxyLabelKey]: JSON.stringify({
+    node,
+    email,
+    staging,
+    redirect,
+    domain,
+    dns: dns ? maskDnsValues(dns, null) : undefined,
+  }),
 })
+
+/** Marks the secrets and configs that Swarmdeck created for Traefik. The value is their purpose. */
+export const PROXY_FILE_LABEL = 'swarmdeck.proxy.file'
 
 /** The constraint that pins Traefik to its manager. */
 export const hostnameConstraint = (node: string): string => `node.hostname==${node}`
@@ -65,7 +75,7 @@ export const TASK_SWITCH_ARGS = [
   '--serversTransport.forwardingTimeouts.dialTimeout=1s',
 ]
 
-export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): string[] {
+export function proxyArgs({ email, staging, redirect, domain, dns }: ProxyOptions): string[] {
   return [
     '--global.checkNewVersion=false',
     '--providers.swarm.endpoint=unix:///var/run/docker.sock',
@@ -82,7 +92,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
     `${resolver}.email=${email}`,
     // Store staging certificates in a separate file, or Traefik would keep serving them after a switch to production.
     `${resolver}.storage=/certificates/${staging ? 'staging' : 'acme'}.json`,
-    `${resolver}.httpChallenge.entryPoint=web`,
+    dns ? `${resolver}.dnsChallenge.provider=${dns.provider}` : `${resolver}.httpChallenge.entryPoint=web`,
     ...(staging ? [stagingServer] : []),
   ]
 }
@@ -93,7 +103,7 @@ const optionName = (arg: string): string => (arg.split('=')[0] ?? arg).toLowerCa
  * Returns the Traefik arguments for `settings`. A read timeout that is already in `args` is kept, because the
  * user may have set it.
  */
-const desiredArgs = (args: readonly string[], settings: ProxySettings): string[] =>
+const desiredArgs = (args: readonly string[], settings: ProxyOptions): string[] =>
   proxyArgs(settings).map((arg) =>
     READ_TIMEOUT_ARGS.includes(arg)
       ? (args.find((each) => optionName(each) === optionName(arg)) ?? arg)
@@ -101,8 +111,13 @@ const desiredArgs = (args: readonly string[], settings: ProxySettings): string[]
   )
 
 /** Applies new settings and preserves manually added arguments. */
-export function updateProxyArgs(args: readonly string[], settings: ProxySettings): string[] {
-  const managed = [stagingServer, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
+export function updateProxyArgs(
+  args: readonly string[],
+  settings: ProxyOptions,
+  previous = settings,
+): string[] {
+  const names = [...proxyArgs(settings), ...proxyArgs({ ...settings, dns: previous.dns })].map(optionName)
+  const managed = [stagingServer, redirection, defaultRule, ...names]
   const isManaged = (arg: string): boolean =>
     managed.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
   return [...desiredArgs(args, settings), ...args.filter((arg) => !isManaged(arg))]
@@ -111,10 +126,10 @@ export function updateProxyArgs(args: readonly string[], settings: ProxySettings
 /**
  * Whether Traefik is missing an argument that this Swarmdeck release would set, for example after an upgrade.
  */
-export const hasOutdatedArgs = (args: readonly string[], settings: ProxySettings): boolean =>
+export const hasOutdatedArgs = (args: readonly string[], settings: ProxyOptions): boolean =>
   desiredArgs(args, settings).some((arg) => !args.includes(arg))
 
-export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
+export const proxyDraft = (settings: ProxyOptions): ServiceDraft =>
   serviceDraft.parse({
     name: proxyName,
     image: proxyImage,

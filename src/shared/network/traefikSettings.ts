@@ -53,6 +53,7 @@ function readSettings(container: ContainerSpec): TraefikSettings | null {
   const names =
     namesInArgs.length > 0 ? namesInArgs : keys.flatMap((key) => /^entrypoints\.([^.]+)/.exec(key)?.[1] ?? [])
   const acmeServers = [...options].flatMap(([key, url]) => (key.endsWith('.acme.caserver') ? url : [])).join()
+  const [, dnsProvider] = [...options].find(([key]) => key.endsWith('.acme.dnschallenge.provider')) ?? []
   return {
     provider,
     readsContainerLabels: provider !== 'docker' && isOn('providers.docker'),
@@ -62,6 +63,7 @@ function readSettings(container: ContainerSpec): TraefikSettings | null {
     entryPointNames: names.length > 0 ? [...new Set(names)] : ['http'],
     hasDefaultResolver: keys.some((key) => key.endsWith('.http.tls.certresolver')),
     ...(acmeServers && { acmeServers }),
+    ...(dnsProvider && !keys.some((key) => /\.acme\.(?:http|tls)challenge/.test(key)) && { dnsProvider }),
     ruleSyntax: provider === 'docker' || options.get('core.defaultrulesyntax') === 'v2' ? 'v2' : 'v3',
   }
 }

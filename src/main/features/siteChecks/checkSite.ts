@@ -13,7 +13,14 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readLogs } from '../../core/logs/readLogs.ts'
 import { IPV6_WARNING } from './checkIpv6.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
-import { isGatewayError, noDiagnostics, diagnoseSite, type Diagnostics, type Site } from './diagnoseSite.ts'
+import {
+  awaitsDnsChallenge,
+  isGatewayError,
+  noDiagnostics,
+  diagnoseSite,
+  type Diagnostics,
+  type Site,
+} from './diagnoseSite.ts'
 import { readListeners } from '../../core/hosts/containerListeners.ts'
 import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
 import { listSites, type ServiceSite } from './listSites.ts'
@@ -116,14 +123,17 @@ export async function checkSite(
     isAnsweredByProxy: isAnsweredByProxy(probe, target, state),
   }
   const limit = withTimeout(signal, DIAGNOSTICS_TIMEOUT_MS)
-  const [diagnostics, isProxyBroken] = works
-    ? [noDiagnostics, false]
-    : await Promise.all([
-        collectDiagnostics(probe, site, target, state, tools, limit),
-        history !== undefined &&
-          workingAddress !== null &&
-          failsForAllSites(probe, target, history, (other) => requestSite(other, state, tools, limit, null)),
-      ])
+  const [diagnostics, isProxyBroken] =
+    works && !awaitsDnsChallenge(probe, site)
+      ? [noDiagnostics, false]
+      : await Promise.all([
+          collectDiagnostics(probe, site, target, state, tools, limit),
+          history !== undefined &&
+            workingAddress !== null &&
+            failsForAllSites(probe, target, history, (other) =>
+              requestSite(other, state, tools, limit, null),
+            ),
+        ])
   signal.throwIfAborted()
   // Background checks skip the certificate comparison if the site's certificate is trusted. A CDN serves its
   // own certificate, and the mismatch would raise a false "DNS points elsewhere" alert.
@@ -240,6 +250,7 @@ function describeSite(target: CheckedSite, { nodes, tasks }: ClusterState): Site
             nodes: all.filter(({ id, state }) => (isOnAnyNode ? state === 'ready' : traefikNodeIds.has(id))),
             staging: readProxySettings(traefik.labels)?.staging ?? false,
             ignoresServices: traefik.traefik?.provider === null,
+            dnsProvider: traefik.traefik?.dnsProvider,
             isTooOld: all.some(
               ({ id, engineVersion }) => traefikNodeIds.has(id) && isTooOldFor(engineVersion, traefik.image),
             ),
@@ -279,7 +290,8 @@ async function collectDiagnostics(
   }
   const traefikError = async (): Promise<string | null> => {
     const { proxy: traefik, router } = target
-    const isUnexplained = isPlain404 || (certificate !== null && !certificate.trusted)
+    const isUnexplained =
+      isPlain404 || (certificate !== null && (!certificate.trusted || proxy.dnsProvider !== undefined))
     if (!isUnexplained || traefik === undefined) return null
     const keywords = isPlain404 ? [`=${router}@`, `"${router}@`, `routername=${router} `] : [url.hostname]
     return findTraefikError(tools.engine, traefik.id, keywords, signal)
@@ -300,9 +312,14 @@ async function findTraefikError(
 ): Promise<string | null> {
   const query = { target: { kind: 'service' as const, id }, follow: false, tail: 500, since: '24h' }
   let last: string | null = null
+  // An earlier task may have had other settings, such as a wrong token.
+  let running: readonly string[] = []
   for await (const item of readLogs(engine, query, signal))
-    if (item.kind === 'lines')
-      for (const { text } of item.lines) {
+    if (item.kind === 'tasks')
+      running = item.tasks.flatMap((task) => (task.phase === 'running' ? task.id : []))
+    else if (item.kind === 'lines')
+      for (const { text, taskId } of item.lines) {
+        if (!running.includes(taskId)) continue
         const line = `${stripVTControlCharacters(text).toLowerCase()} `
         if (keywords.some((word) => line.includes(word))) last = parseTraefikError(text) ?? last
       }

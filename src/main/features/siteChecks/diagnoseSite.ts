@@ -7,6 +7,7 @@ import { isWorking, portOf, type Certificate, type ProbeResult } from './probeSi
 import type { Listener } from '../../core/hosts/containerListeners.ts'
 import { isNonPublicAddress } from '../../../shared/network/addresses.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
+import { explainDnsChallenge } from './explainDnsChallenge.ts'
 import { getPublicAddress, hasAddress, pickPublicNode, type NodeAddress } from './nodeAddress.ts'
 
 export interface Site {
@@ -51,6 +52,8 @@ export interface Site {
     readonly isTooOld: boolean
     /** True if Traefik has no provider for Swarm services. */
     readonly ignoresServices?: boolean
+    /** Set if Traefik uses the DNS challenge, which needs neither port 80 nor a public address. */
+    readonly dnsProvider?: string | undefined
   } | null
 }
 
@@ -85,6 +88,13 @@ export const WARN_BEFORE_EXPIRY_MS = 14 * DAY_MS
 const expiresSoon = ({ validFrom, validTo }: Certificate, now: number): boolean =>
   validTo.getTime() - now <
   Math.min(WARN_BEFORE_EXPIRY_MS, (validTo.getTime() - (validFrom?.getTime() ?? 0)) / 6)
+
+/** A site keeps responding if its DNS challenge fails, so only Traefik's log shows the cause. */
+export const awaitsDnsChallenge = (probe: ProbeResult, { proxy }: Site, now = Date.now()): boolean =>
+  proxy?.dnsProvider !== undefined &&
+  probe.kind === 'answer' &&
+  probe.certificate !== null &&
+  (isDefaultCertificate(probe.certificate) || expiresSoon(probe.certificate, now))
 
 const result = (
   status: SiteCheck['status'],
@@ -142,13 +152,10 @@ function diagnoseRoute(probe: ProbeResult, site: Site, diagnostics: Diagnostics)
     : null
 }
 
-export function diagnoseSite(
-  probe: ProbeResult,
-  site: Site,
-  diagnostics: Diagnostics,
-  now: number,
-): SiteCheck {
+export function diagnoseSite(probe: ProbeResult, site: Site, found: Diagnostics, now: number): SiteCheck {
   const { url, proxy, nodes } = site
+  const usesDns = proxy?.dnsProvider !== undefined
+  const diagnostics = { ...found, traefikError: explainDnsChallenge(found.traefikError, proxy?.dnsProvider) }
   const { hostname } = url
   const target = pickPublicNode(proxy?.nodes ?? [])
   const targetAddress = target && (getPublicAddress(target) ?? target.address)
@@ -157,7 +164,7 @@ export function diagnoseSite(
       ? null
       : `${hostname} ${isIP(targetAddress) === 6 ? 'AAAA' : 'A'} ${targetAddress}`
   const privateAddressHint =
-    targetAddress !== undefined && isNonPublicAddress(targetAddress)
+    !usesDns && targetAddress !== undefined && isNonPublicAddress(targetAddress)
       ? ` ${targetAddress} is a private address. Point the DNS record to the public address that forwards traffic to this address.`
       : ''
   if (probe.kind === 'blocked')
@@ -288,7 +295,7 @@ export function diagnoseSite(
       'bad',
       listener,
       `No response on port ${port}`,
-      isNonPublicAddress(address) && publicAddress !== address
+      !usesDns && isNonPublicAddress(address) && publicAddress !== address
         ? `${address} is the private address of ${destination}. From outside its network, use ${publicAddress}.`
         : `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
     )
@@ -352,7 +359,8 @@ export function diagnoseSite(
       'bad',
       'certificate',
       'Certificate lost',
-      `${destination} no longer serves a valid certificate for ${hostname}. Check the logs of ${proxy?.name ?? site.app}. If you replaced a certificate or its key, check that they match.`,
+      (usesDns ? diagnostics.traefikError : null) ??
+        `${destination} no longer serves a valid certificate for ${hostname}. Check the logs of ${proxy?.name ?? site.app}. If you replaced a certificate or its key, check that they match.`,
       extra,
     )
   if (certificate?.expiresSoon === true) {
@@ -368,7 +376,8 @@ export function diagnoseSite(
           extra,
         )
   }
-  if (site.isUnresolved === true) return noRecordResult(extra)
+  // The DNS challenge does not depend on the domain's own record.
+  if (site.isUnresolved === true && !awaitsDnsChallenge(probe, site, now)) return noRecordResult(extra)
   if (isPlain404 && proxy !== null)
     return result(
       'warn',
@@ -390,7 +399,9 @@ export function diagnoseSite(
           'certificate',
           'No certificate yet',
           (diagnostics.traefikError ??
-            'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.') +
+            (usesDns
+              ? 'The DNS challenge takes a few minutes.'
+              : 'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.')) +
             (site.isProject ? ` ${RETRY_HINT}` : ''),
           { isCertificateMissing: true },
         )

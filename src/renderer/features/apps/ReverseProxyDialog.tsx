@@ -1,11 +1,12 @@
 // Dialog for setting up Traefik or changing its settings.
 import { Select, Switch, TextInput } from '@mantine/core'
-import type { ProxySettings } from '../../../shared/model/apps/proxy.ts'
+import { maskDnsValues, type ProxyOptions } from '../../../shared/model/apps/proxy.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
+import { DnsChallengeFields } from './DnsChallengeFields.tsx'
 
 /**
  * @param managers the managers' hostnames
@@ -14,7 +15,7 @@ import { validateAction } from '../actions/validateAction.ts'
 export const openProxyDialog = (
   connectionId: string,
   managers: readonly string[],
-  settings: ProxySettings | null,
+  settings: ProxyOptions | null,
 ): void =>
   openDialog(
     settings === null ? 'Set up Traefik' : 'Traefik settings',
@@ -27,30 +28,35 @@ export const openProxyDialog = (
 interface ProxyDialogProps {
   readonly connectionId: string
   readonly managers: readonly string[]
-  readonly settings: ProxySettings | null
+  readonly settings: ProxyOptions | null
   readonly control: DialogControl
 }
 
 function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogProps) {
-  const initial: ProxySettings = settings ?? {
+  const initial = {
     node: managers[0] ?? '',
     email: '',
     staging: false,
     redirect: true,
     domain: '',
+    ...settings,
+    dns: settings?.dns ?? null,
   }
   const form = useFormState({
     initial,
     validate: (values) => validateAction({ kind: 'app.proxy', ...values }),
     quietIfEmpty: ['email'],
   })
+  const { dns } = form.values
+  const hasValues = !Object.values(dns?.variables ?? {}).includes('')
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
       onClose={control.close}
       confirm={settings === null ? 'Set up Traefik' : 'Change settings'}
-      isReady={settings === null || form.isDirty}
+      isReady={hasValues && (settings === null || form.isDirty)}
+      masked={{ dns: dns && maskDnsValues(dns, '') }}
     >
       <p>
         Domains need a reverse proxy. Traefik receives requests on ports 80 and 443, routes each domain to its
@@ -76,6 +82,12 @@ function ProxyDialog({ connectionId, managers, settings, control }: ProxyDialogP
         placeholder="example.com"
         {...form.text('domain')}
         {...plainText}
+      />
+      <DnsChallengeFields
+        value={dns}
+        saved={initial.dns}
+        errors={form.errors}
+        onChange={form.field('dns').onChange}
       />
       <Switch
         label="Staging certificates"

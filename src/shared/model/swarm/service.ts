@@ -176,6 +176,8 @@ export const traefikSettings = z.object({
   hasDefaultResolver: z.boolean(),
   /** The `caServer` options of the certificate resolvers, separated by commas. */
   acmeServers: z.string().optional(),
+  /** Set if the certificate resolvers use only the DNS challenge. */
+  dnsProvider: z.string().optional(),
 })
 export type TraefikSettings = z.infer<typeof traefikSettings>
 

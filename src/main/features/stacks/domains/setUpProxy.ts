@@ -1,11 +1,11 @@
 // Sets up Traefik as the reverse proxy for apps and projects, or changes its settings.
-import { z } from 'zod'
-import { commandLine, type ActionOf } from '../../../../shared/actions/index.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { commandLine, withoutSecrets, type ActionOf } from '../../../../shared/actions/index.ts'
 import { createNetwork as createNetworkDescription } from '../../../../shared/actions/networks.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { proxySettings, type ProxySettings } from '../../../../shared/model/apps/proxy.ts'
+import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
 import {
   updateProxyArgs,
   isTraefik,
@@ -19,6 +19,7 @@ import {
   proxyVersion,
   readProxySettings,
 } from '../../../../shared/network/proxyService.ts'
+import type { ServiceChange } from '../../../../shared/services/serviceChange.ts'
 import { shellLine, shlexJoin } from '../../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -30,10 +31,19 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { createNetwork } from '../../networks/index.ts'
-import { updateServiceSpec, createService } from '../../services/index.ts'
+import { createService } from '../../services/index.ts'
 import { inspectNodes } from '../model/inspectNodes.ts'
 import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
 import { isVersionBelow } from '../../../../shared/util/compareVersions.ts'
+import { planDnsChallenge, type ProxyPlan } from './planDnsChallenge.ts'
+import {
+  removeUnusedFiles,
+  toCreateCommands,
+  toFileFlags,
+  toFileSettings,
+  updateProxy,
+  withNewFiles,
+} from './proxyFiles.ts'
 
 type SetUpProxy = ActionOf<'app.proxy'>
 
@@ -146,8 +156,10 @@ export async function previewProxy(
 ): Promise<PreviewBody> {
   const state = await tools.clusterState(signal)
   const { node, existing } = await checkProxySetup(request, state, tools, signal)
-  const isChangingNode = existing !== null && readProxySettings(existing.labels)?.node !== request.node
-  const isSame = existing !== null && hasSameSettings(existing.labels, request)
+  const plan = await planDnsChallenge(engine, request, readProxySettings(existing?.labels ?? {}), signal)
+  const { dns } = plan.options
+  const isChangingNode = existing !== null && plan.previous?.node !== request.node
+  const isSame = hasSameSettings(plan)
   return {
     title:
       existing === null
@@ -161,7 +173,7 @@ export async function previewProxy(
         ? consequence(
             'busy',
             `${proxyVersion} will start on ${node.hostname} and use ports 80 and 443.`,
-            `Point your domains at ${(pickReachableAddress([node]) ?? node).address}, or at the public address that forwards to it.`,
+            `Point your domains at ${(pickReachableAddress([node]) ?? node).address}${dns ? '' : ', or at the public address that forwards to it'}.`,
           )
         : consequence('busy', 'Traefik will restart, so domains will be unavailable for a few seconds.'),
       ...(isChangingNode
@@ -178,8 +190,13 @@ export async function previewProxy(
         : consequence(
             'ok',
             'Let’s Encrypt will issue a certificate for each domain.',
-            'Port 80 must be reachable from the internet.',
+            dns
+              ? `Every domain must be in your ${dns.provider} account.`
+              : 'Port 80 must be reachable from the internet.',
           ),
+      ...(deletesValue(plan)
+        ? [consequence('warn', 'The DNS provider’s previous token will be deleted.')]
+        : []),
       ...(existing === null
         ? [
             consequence(
@@ -193,14 +210,16 @@ export async function previewProxy(
     confirm: existing === null ? 'Set up Traefik' : isSame ? 'Update options' : 'Change settings',
     destructive: false,
     typedName: null,
-    note: existing === null ? 'To undo, remove Traefik.' : isSame ? '' : 'Can be undone.',
+    note:
+      existing === null ? 'To undo, remove Traefik.' : isSame || deletesValue(plan) ? '' : 'Can be undone.',
     commands:
       existing === null
         ? [
             ...(hasProxyNetwork(state) ? [] : commandLine(createNetworkAction)),
-            ...commandLine({ kind: 'service.create', draft: proxyDraft(request) }),
+            ...toCreateCommands(plan.files),
+            ...commandLine(toCreateAction(plan)),
           ]
-        : updateCommands(request, (await readService(engine, existing.id, signal)).Spec),
+        : updateCommands(plan, (await readService(engine, existing.id, signal)).Spec),
   }
 }
 
@@ -208,8 +227,14 @@ export async function previewProxy(
  * True if the user changed no settings. In that case, the action only brings Traefik's arguments up to date
  * with this Swarmdeck release.
  */
-const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
-  JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))
+const hasSameSettings = ({ previous, options, files }: ProxyPlan): boolean =>
+  previous !== null &&
+  files.added.length === 0 &&
+  isDeepStrictEqual(proxyLabels(previous), proxyLabels(options))
+
+/** An undo cannot bring a deleted value back. */
+const deletesValue = ({ previous, options }: ProxyPlan): boolean =>
+  Object.keys(previous?.dns?.variables ?? {}).some((name) => options.dns?.variables[name] !== null)
 
 export const proxyNetworkStep = (tools: Pick<ActionTools, 'clusterState'>): Step => ({
   title: `Create the network ${proxyNetwork.name}`,
@@ -222,40 +247,47 @@ export const proxyNetworkStep = (tools: Pick<ActionTools, 'clusterState'>): Step
   },
 })
 
-const container = z.looseObject({ Args: z.array(z.string()).nullish() }).nullish()
-const argsOf = (spec: RawSpec): readonly string[] =>
-  container.parse(spec.TaskTemplate.ContainerSpec)?.Args ?? []
-const textMap = z.record(z.string(), z.string()).catch({})
 const isPlacement = (constraint: string): boolean => constraint.startsWith(hostnameConstraint(''))
+const constraintsOf = (spec: RawSpec) => spec.TaskTemplate.Placement?.Constraints ?? []
+const toArgs = ({ options, previous }: ProxyPlan, spec: RawSpec): string[] =>
+  updateProxyArgs(spec.TaskTemplate.ContainerSpec?.Args ?? [], options, previous ?? options)
 
-function changedSpec(request: SetUpProxy, spec: RawSpec): RawSpec {
-  const { TaskTemplate: template } = spec
-  const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(each))
-  return {
-    ...spec,
-    Labels: { ...textMap.parse(spec['Labels']), ...proxyLabels(request) },
-    TaskTemplate: {
-      ...template,
-      ContainerSpec: { ...template.ContainerSpec, Args: updateProxyArgs(argsOf(spec), request) },
-      Placement: { ...template.Placement, Constraints: [...others, hostnameConstraint(request.node)] },
-    },
-  }
-}
+const toSettings = (plan: ProxyPlan, spec: RawSpec): ServiceChange[] => [
+  ...Object.entries(proxyLabels(plan.options)).map(([name, to]) => ({ field: 'labels' as const, name, to })),
+  ...plan.env,
+  { field: 'args', to: toArgs(plan, spec) },
+  {
+    field: 'constraints',
+    to: [...constraintsOf(spec).filter((each) => !isPlacement(each)), hostnameConstraint(plan.options.node)],
+  },
+]
 
-function updateCommands(request: SetUpProxy, spec: RawSpec): string[] {
-  const before = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(isPlacement)
-  const after = hostnameConstraint(request.node)
+const toCreateAction = ({ options, env, files }: ProxyPlan): ActionOf<'service.create'> => ({
+  kind: 'service.create',
+  draft: {
+    ...proxyDraft(options),
+    settings: [...env.filter(({ to }) => to !== null), ...toFileSettings(null, files)],
+  },
+})
+
+function updateCommands(plan: ProxyPlan, spec: RawSpec): string[] {
+  const { options, env, files } = plan
+  const before = constraintsOf(spec).filter(isPlacement)
+  const after = hostnameConstraint(options.node)
   const isMoved = !before.includes(after)
   return [
+    ...toCreateCommands(files),
     shellLine([
       'docker',
       'service',
       'update',
-      ...Object.entries(proxyLabels(request)).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
+      ...Object.entries(proxyLabels(options)).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
       ...(isMoved ? before.flatMap((each) => ['--constraint-rm', each]) : []),
       ...(isMoved ? ['--constraint-add', after] : []),
+      ...env.flatMap(({ name, to }) => (to === null ? ['--env-rm', name] : ['--env-add', `${name}=${to}`])),
+      ...toFileFlags(spec, files),
       '--args',
-      shlexJoin(updateProxyArgs(argsOf(spec), request)),
+      shlexJoin(toArgs(plan, spec)),
       spec.Name,
     ]),
   ]
@@ -274,31 +306,29 @@ export async function setUpProxy(
 ): Promise<AcceptedAction> {
   const state = await tools.clusterState(signal)
   const { existing } = await checkProxySetup(request, state, tools, signal, leaving)
+  const plan = await planDnsChallenge(engine, request, readProxySettings(existing?.labels ?? {}), signal)
+  const verify: Required<AcceptedAction>['verify'] = async (stepTools, stopSignal) =>
+    removeUnusedFiles(await stepTools.engine(stopSignal), 'dns', stopSignal)
   if (existing !== null) {
-    const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(request, spec)
-    const { before, warnings } = await updateServiceSpec(engine, existing.id, { apply }, signal)
-    const labels = textMap.parse(before.Spec['Labels'])
-    const previous = hasSameSettings(labels, request) ? null : readProxySettings(labels)
+    const edit = (spec: RawSpec) => toSettings(plan, spec)
+    const { before, warnings } = await updateProxy(engine, existing.id, plan.files, edit, signal)
+    const previous = hasSameSettings(plan) || deletesValue(plan) ? null : plan.previous
     return {
       target: { kind: 'service', id: existing.id, name: existing.name },
       follow: { kind: 'serviceConverges', serviceId: existing.id, rollback: false },
       warnings,
-      undo: previous === null ? null : { kind: 'app.proxy', ...previous },
-      action: request,
-      commands: updateCommands(request, before.Spec),
+      undo: previous === null ? null : { kind: 'app.proxy', dns: null, ...previous },
+      action: withoutSecrets(request),
+      commands: updateCommands(plan, before.Spec),
+      verify,
     }
   }
   const service: Step = {
     title: `Start ${proxyVersion} on ${request.node}`,
     async *run(stepTools, stopSignal) {
-      const draft = proxyDraft(request)
-      const create = { kind: 'service.create', draft } as const
-      const { follow } = await createService(
-        await stepTools.engine(stopSignal),
-        create,
-        tools.logins,
-        stopSignal,
-      )
+      const stepEngine = await stepTools.engine(stopSignal)
+      const create = () => createService(stepEngine, toCreateAction(plan), tools.logins, stopSignal)
+      const { follow } = await withNewFiles(stepEngine, plan.files, create, stopSignal)
       if (follow.kind !== 'serviceConverges') return { state: 'done', detail: 'Created' }
       const outcome = yield* watch(stepTools, stopSignal, watchServiceUpdate(follow.serviceId, false))
       if (outcome === null) return { state: 'stopped' }
@@ -323,6 +353,12 @@ export async function setUpProxy(
     },
     warnings: [],
     undo: { kind: 'service.remove', service: proxyName },
-    action: request,
+    action: withoutSecrets(request),
+    commands: [
+      ...commandLine(createNetworkAction),
+      ...toCreateCommands(plan.files),
+      ...commandLine(toCreateAction(plan)),
+    ],
+    verify,
   }
 }
