@@ -317,7 +317,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     }),
     createTasksFeature(core),
     createFilesFeature(core, registries.logins),
-    createSecretsFeature(core),
+    createSecretsFeature(core, previewTools),
     createNetworksFeature(core),
     createLogsFeature(core),
     createExposureFeature(core, { operations: () => operations.operations.list() }),

@@ -47,6 +47,7 @@ const VISIBLE_MARKERS: Readonly<Record<string, readonly string[]>> = {
 
 /** Every other method and preview must succeed for some caller. These end with the given error from the handler. */
 const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
+  'secrets.findCertificate': 'engine.notFound',
   'apps.ask': 'engine.notFound',
   'previews.shares': 'engine.notFound',
   'standalone.compose': 'host.noShell',

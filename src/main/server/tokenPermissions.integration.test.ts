@@ -110,6 +110,7 @@ describe('a viewer', () => {
         "apps.plan",
         "webhooks.secret",
         "standalone.readProject",
+        "secrets.findCertificate",
         "automation.localReason",
         "backups.measureHostPath",
         "backups.files",

@@ -42,6 +42,11 @@ const createFields = {
 const rotateFields = {
   /** The new contents. All services that use the secret or config switch to the new version, at the same path. */
   data: objectData,
+  /**
+   * If `data` is a certificate, its PEM key. The secret that holds the old key is rotated in the same update.
+   * An empty text keeps the key, unless `data` contains one.
+   */
+  key: z.string().max(1_024_000).optional(),
   /** The number of old versions to keep. Older versions are removed if they are unused. */
   keep: z.number().int().min(0).max(50).default(1),
   /** Unless this is false, the stacks' saved files are changed to use the new version. */
@@ -57,6 +62,10 @@ const references = z.array(reference).min(1).max(500)
  */
 const withoutData = <T extends { readonly data: ObjectData }>(request: T): T =>
   request.data.from === 'version' ? request : { ...request, data: { from: 'hidden' } }
+
+export const withoutKey = <T extends { readonly data: ObjectData; readonly key?: string | undefined }>(
+  request: T,
+): T => withoutData(request.key === undefined ? request : { ...request, key: '' })
 
 const stackFromLabels = ({ [STACK_LABEL]: stack }: Readonly<Record<string, string>>) =>
   stack === undefined ? [] : toStackResources('stack', stack)
@@ -126,7 +135,7 @@ export const rotateSecret = describeAction(
     verb: () => 'Rotate',
     labels: ({ secret }) => describeRotate('secret', secret),
     commands: ({ secret }) => rotateCommands('secret', secret),
-    withoutSecrets: withoutData,
+    withoutSecrets: withoutKey,
   },
 )
 export const labelSecret = describeAction(
@@ -162,7 +171,7 @@ export const rotateConfig = describeAction(
     verb: () => 'Rotate',
     labels: ({ config }) => describeRotate('config', config),
     commands: ({ config }) => rotateCommands('config', config),
-    withoutSecrets: withoutData,
+    withoutSecrets: withoutKey,
   },
 )
 export const labelConfig = describeAction(

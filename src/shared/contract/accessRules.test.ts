@@ -80,10 +80,10 @@ it('gives each method these rules', () => {
     operator:
       exposure.check exposure.dismiss exposure.restore nodes.testNetwork nodes.setNetworkInterval
       nodes.testLink nodes.answerLink apps.lookUp apps.saveLogin apps.forgetLogin webhooks.secret
-      webhooks.renew webhooks.turnOff webhooks.setAddress registries.test registries.logOut
-      alerts.saveRule alerts.removeRule alerts.testChannel automation.followLabels backups.measureHostPath
-      backups.acceptSize volumes.confirmLocal volumes.exports volumes.test volumes.needsNoCopy
-      volumes.saveProfile volumes.removeProfile
+      webhooks.renew webhooks.turnOff webhooks.setAddress secrets.findCertificate registries.test
+      registries.logOut alerts.saveRule alerts.removeRule alerts.testChannel automation.followLabels
+      backups.measureHostPath backups.acceptSize volumes.confirmLocal volumes.exports volumes.test
+      volumes.needsNoCopy volumes.saveProfile volumes.removeProfile
     viewer, any stack:
       cluster.info cluster.health cluster.statistics cluster.watch cluster.networks cluster.events
       cluster.watchEvents nodes.list problems.watch

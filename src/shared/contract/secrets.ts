@@ -1,5 +1,6 @@
 // Read access to secrets. They are changed through actions. Docker never returns their values.
 import { z } from 'zod'
+import { reference } from '../model/reference.ts'
 import { swarmObject } from '../model/swarm/secretOrConfig.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './defineMethod.ts'
@@ -10,6 +11,10 @@ export const secretsContract = {
   /** Finds a secret by ID or name. Throws AppError `engine.notFound` if it does not exist. */
   get: query(onConnection.extend({ secret: z.string().min(1) }), swarmObject, {
     stacks: { ...scopedByField('secret'), show: filterObjectUsers },
+  }),
+  /** Finds the secret or config of a service that holds a certificate. The error says why there is none. */
+  findCertificate: query(onConnection.extend({ service: reference, fingerprint: z.string() }), swarmObject, {
+    role: 'operator',
   }),
   /** Emits the full list after every change to a secret or to a service that may use a secret. */
   watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),

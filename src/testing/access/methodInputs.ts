@@ -286,6 +286,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
         { connectionId, secret: 'shop_key' },
         { connectionId, secret: 'spare' },
       ],
+      findCertificate: [{ connectionId, service: 'shop_web', fingerprint: 'AB' }],
       watch: [target],
     },
     configs: {

@@ -127,6 +127,8 @@ export interface ActionTools {
    * before the deploy changes anything. Returns undefined if none of the services has a working website.
    */
   readonly guardSites?: (deploy: GuardedDeploy, signal: AbortSignal) => Promise<SiteGuard | undefined>
+  /** False for a viewer and on a read-only connection, because reading a secret runs a command in a container. */
+  readonly mayReadSecrets?: () => boolean
   /**
    * Updates backup rules after a volume has moved.
    * @returns the names of the changed rules
@@ -211,6 +213,8 @@ export interface StackFileRotation {
   /** The names of the replaced versions. */
   readonly from: readonly string[]
   readonly to: string
+  /** A certificate's keys. They are saved in the same revision, so that no revision has a mismatched pair. */
+  readonly keys?: readonly StackFileRotation[]
   readonly stackFile: boolean
 }
 

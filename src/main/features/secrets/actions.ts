@@ -12,7 +12,9 @@ import { resolveObjects, removeSecretsOrConfigs } from './removeSecretsOrConfigs
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import { listStacks, planRotation, toFileRotation } from './rotationPlan.ts'
-import { describeStaleFile, rotationPreview } from './rotationPreview.ts'
+import { describeStaleFile } from './rotationPreview.ts'
+import { planRenewal } from './renewalPlan.ts'
+import { renewalPreview } from './renewalPreview.ts'
 
 const create = defineAction<'secret.create' | 'config.create'>({
   preview: async (action, { engine, signal }) =>
@@ -35,15 +37,15 @@ const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
   preview: async (action, context) => {
     const { engine, tools, signal } = context
     const { services } = await tools.clusterState(signal)
-    const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
-    const plan = planRotation(action, await listObjects(engine, kind, signal))
+    const rotation = await planRenewal(action, context)
+    const { plan } = rotation
     const ids = plan.affected.map(({ id }) => id)
     const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
     const facts = new Map(raw.map((each) => [normalizeService(each).id, summarizeSpec(getSpec(each))]))
-    const body = { ...rotationPreview(plan, { services, facts }), commands: rotationCommands(plan) }
-    const rotation = toFileRotation(plan, action.stackFile ?? true)
+    const body = { ...renewalPreview(rotation, { services, facts }), commands: rotationCommands(plan) }
+    const change = toFileRotation(plan, action.stackFile ?? true)
     const previews = listStacks(plan).map((stack) =>
-      tools.stackFile.previewRotation(context, rotation, stack, body, () => describeStaleFile(plan, stack)),
+      tools.stackFile.previewRotation(context, change, stack, body, () => describeStaleFile(plan, stack)),
     )
     return joinStackFilePreviews(body, await Promise.all(previews))
   },

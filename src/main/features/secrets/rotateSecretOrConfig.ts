@@ -2,6 +2,7 @@
 // then removes unused old versions. If a step fails, the rotation reports which version each service uses.
 // To resume a stopped rotation, the user rotates again and selects the version that was already created.
 import { z } from 'zod'
+import { withoutKey, type ObjectData } from '../../../shared/actions/secrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -15,7 +16,6 @@ import { watch, type StepProgress, type Outcome, type Step, runSteps } from '../
 import type { Engine } from '../../core/docker/engine.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
-import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'
 import { deleteObject, postObject } from './secretAndConfigRequests.ts'
@@ -26,16 +26,18 @@ import {
   getOriginalName,
   getInheritedLabels,
   listStacks,
-  planRotation,
   toFileRotation,
+  withKeys,
   type RotateAction,
   type RotationPlan,
 } from './rotationPlan.ts'
+import { prepareCertificateCheck } from './renewalCheck.ts'
+import { planRenewal, RENEWED_LABEL } from './renewalPlan.ts'
 import { prepareSiteCheck } from './rotationSiteCheck.ts'
 
 /**
  * Creates the new version immediately, and returns the steps that update the services. Throws AppError
- * `object.name` if the new name is taken. Errors from `planRotation` and `toObjectBytes` are passed
+ * `object.name` if the new name is taken. Errors from `planRenewal` and `toObjectBytes` are passed
  * on.
  */
 export async function rotateSecretOrConfig(
@@ -43,44 +45,53 @@ export async function rotateSecretOrConfig(
   context: ActionContext,
 ): Promise<AcceptedAction> {
   const { engine, signal } = context
-  const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
-  const plan = planRotation(action, await listObjects(engine, kind, signal))
-  const { from, to, existing, affected, pruned } = plan
+  const { plan, renewal, warning } = await planRenewal(action, context)
+  const { kind, from, to, affected } = plan
+  const plans = withKeys(plan)
   let siteNote = ''
+  let certificateNote = ''
   const siteCheck = await prepareSiteCheck(plan, context, (verdict) => (siteNote = unverifiedSuffix(verdict)))
-  const id = existing?.id ?? (await createVersion(engine, action, plan, signal))
+  const certificateCheck =
+    renewal && (await prepareCertificateCheck(plan, renewal, context, (note) => (certificateNote = note)))
+  const moves: VersionChange[] = []
+  for (const each of plans) {
+    const data = each.existing === null && renewal ? await renewal.readValue(each) : action.data
+    const id = each.existing?.id ?? (await createVersion(engine, data, each, renewal !== undefined, signal))
+    const oldIds = new Set([...each.kept, ...each.pruned].map((old) => old.id))
+    moves.push({ kind: each.kind, oldIds, to: { id, name: each.to } })
+  }
   const updatedServiceIds = new Set<string>()
-  const oldIds = new Set([...plan.kept, ...pruned].map((each) => each.id))
-  const move: VersionChange = { kind, oldIds, to: { id, name: to } }
   const steps = [
-    ...affected.map((service) => moveServiceStep(move, service, () => updatedServiceIds.add(service.id))),
+    ...affected.map((service) =>
+      moveServiceStep(plan, moves, service, () => updatedServiceIds.add(service.id)),
+    ),
     ...(action.stackFile === false
       ? []
       : listStacks(plan).map((stack) => stackFileStep(plan, stack, context))),
+    ...(certificateCheck ? [certificateCheck] : []),
     ...siteCheck,
-    ...pruned.map((object) => pruneStep(plan, object)),
+    ...plans.flatMap((each) => each.pruned.map((object) => pruneStep(each, object))),
   ]
   const { done, describeState } = createSummary(plan, updatedServiceIds)
   const name = from.name
-  const data = action.data.from === 'version' ? action.data : { from: 'hidden' as const }
+  const summary = { done: () => done() + certificateNote + siteNote, describeState }
+  const masked = withoutKey(action)
   return {
-    target: { kind, id, name: to },
-    follow: {
-      kind: 'steps',
-      run: (tools, stop) => runSteps(steps, { done: () => done() + siteNote, describeState }, tools, stop),
-    },
-    warnings: [],
+    target: { kind, id: moves[0]?.to.id ?? null, name: to },
+    follow: { kind: 'steps', run: (tools, stop) => runSteps(steps, summary, tools, stop) },
+    warnings: warning === undefined ? [] : [warning],
+    // Switching a certificate to its old version also switches its keys.
     undo: createUndoAction(plan, action),
-    action:
-      action.kind === 'secret.rotate' ? { ...action, secret: name, data } : { ...action, config: name, data },
+    action: masked.kind === 'secret.rotate' ? { ...masked, secret: name } : { ...masked, config: name },
     commands: rotationCommands(plan),
   }
 }
 
 function createVersion(
   engine: Engine,
-  { data }: RotateAction,
+  data: ObjectData,
   plan: RotationPlan,
+  isRenewal: boolean,
   signal: AbortSignal,
 ): Promise<string> {
   const { kind, from, to } = plan
@@ -90,7 +101,11 @@ function createVersion(
     kind,
     {
       name: to,
-      labels: { ...Object.fromEntries(getInheritedLabels(from)), [versionOfLabel]: getOriginalName(from) },
+      labels: {
+        ...Object.fromEntries(getInheritedLabels(from)),
+        [versionOfLabel]: getOriginalName(from),
+        ...(isRenewal && { [RENEWED_LABEL]: 'true' }),
+      },
       template: from.templating !== null,
       bytes,
     },
@@ -201,17 +216,17 @@ interface VersionChange {
  * tasks still use the old version
  */
 function moveServiceStep(
-  move: VersionChange,
+  { to }: RotationPlan,
+  moves: readonly VersionChange[],
   { id, name, uses }: AffectedService,
   onMoved: () => void,
 ): Step {
-  const { to } = move
   return {
-    title: uses.length === 0 ? `Resume the update of ${name} to ${to.name}` : `Move ${name} to ${to.name}`,
+    title: uses.length === 0 ? `Resume the update of ${name} to ${to}` : `Move ${name} to ${to}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
         const started = yield* retryRequest(tools, signal, (engine, each) =>
-          switchVersion(engine, id, move, each),
+          switchVersion(engine, id, moves, each),
         )
         if (started === null) return { state: 'stopped' }
         if (started.value === 'runsNowhere') {
@@ -241,10 +256,10 @@ function moveServiceStep(
           if (current === null) return { state: 'stopped' }
           // Someone made an unrelated change, such as scaling the service. The spec still refers to the new
           // version, so keep waiting for the tasks.
-          if (usesOnlyNew(current.value.Spec, move)) continue
+          if (usesOnlyNew(current.value.Spec, moves)) continue
           return {
             state: 'superseded',
-            detail: `During the rotation, someone else changed ${name} so that it no longer uses ${to.name}`,
+            detail: `During the rotation, someone else changed ${name} so that it no longer uses ${to}`,
           }
         }
       } catch (error) {
@@ -260,9 +275,13 @@ const updateFailedError = (name: string, detail: string): AppError =>
     hint: 'Check the service. To continue, rotate again and select the version that was just created. To revert, rotate to the old version.',
   })
 
-const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolean =>
-  replaceReferences(spec, kind, oldIds, to) === null &&
-  replaceReferences(spec, kind, new Set([to.id]), to) !== null
+/** Returns `spec` itself if there is nothing to replace. */
+const applyMoves = (spec: RawSpec, moves: readonly VersionChange[]): RawSpec =>
+  moves.reduce((result, { kind, oldIds, to }) => replaceReferences(result, kind, oldIds, to) ?? result, spec)
+
+const usesOnlyNew = (spec: RawSpec, moves: readonly VersionChange[]): boolean =>
+  applyMoves(spec, moves) === spec &&
+  moves.some(({ kind, to }) => replaceReferences(spec, kind, new Set([to.id]), to) !== null)
 
 /**
  * Updates the service to use the new version. Safe to retry. If an earlier update to that version is paused,
@@ -272,19 +291,14 @@ const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolea
 async function switchVersion(
   engine: Engine,
   id: string,
-  { kind, oldIds, to }: VersionChange,
+  moves: readonly VersionChange[],
   signal: AbortSignal,
 ): Promise<'runs' | 'runsNowhere'> {
   const { Spec: spec, UpdateStatus: update } = await readService(engine, id, signal)
   const filters = { service: [id], 'desired-state': ['running', 'ready'] }
   const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, signal)).length === 0
-  if (replaceReferences(spec, kind, oldIds, to) !== null || update?.State === 'paused') {
-    await updateServiceSpec(
-      engine,
-      id,
-      { apply: ({ Spec: current }) => replaceReferences(current, kind, oldIds, to) ?? current },
-      signal,
-    )
+  if (applyMoves(spec, moves) !== spec || update?.State === 'paused') {
+    await updateServiceSpec(engine, id, { apply: ({ Spec: current }) => applyMoves(current, moves) }, signal)
   }
   return runsNowhere ? 'runsNowhere' : 'runs'
 }

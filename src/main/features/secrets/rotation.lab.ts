@@ -3,6 +3,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
+import { createAuthority } from '../../../testing/apps/testCertificates.ts'
+import { READER_IMAGE } from '../../core/containers/readSecretValues.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
 import {
@@ -118,6 +120,38 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
       servicesOf(secret).map((name) => `${name} ${secret}_v2 pw`),
     )
     await docker('service', 'rm', ...servicesOf(secret))
+  })
+
+  it('of a certificate leaves every pair intact if Swarmdeck is killed, and can be reverted', async () => {
+    const { issue } = createAuthority()
+    const [old, next] = [issue(['shop.test']), issue(['shop.test'])]
+    for (const [name, value] of Object.entries({ tls: old.chain, private: old.key }))
+      await swarmdeck.runToEnd(connection, { kind: 'secret.create', name, data: text(value) })
+    // Without tasks, only the temporary service can read the secrets.
+    await docker('pull', '-q', 'registry.lab:5000/web:1.0')
+    await docker('tag', 'registry.lab:5000/web:1.0', READER_IMAGE)
+    const services = servicesOf('tls')
+    for (const name of services) await createService(name, 'tls', '--secret', 'private', '--replicas', '0')
+    await swarmdeck.close()
+    await killDuringStep(
+      lab,
+      folder,
+      { kind: 'secret.rotate', secret: 'tls', data: text(next.chain), key: next.key },
+      1,
+    )
+    swarmdeck = await startLabInstance(lab, folder)
+    connection = await swarmdeck.connect('node1')
+    const listPairs = async () =>
+      new Set((await secretUsage(...services)).map((line) => line.replace(/^\S+ /, '')))
+    expect(await listPairs()).toEqual(new Set(['tls_v2 pwprivate_v2 private', 'tls pwprivate private']))
+
+    const revert = { kind: 'secret.rotate', secret: 'tls_v2', data: version('tls') } as const
+    expect((await swarmdeck.preview(connection, revert)).intro).toContain('shop.test')
+    const reverted = await swarmdeck.runToEnd(connection, revert)
+    expect(reverted.state, formatOperation(reverted)).toBe('converged')
+    expect(await listPairs()).toEqual(new Set(['tls pwprivate private']))
+    await docker('service', 'rm', ...services)
+    expect(await docker('service', 'ls', '-q')).toBe('')
   })
 
   it.each([

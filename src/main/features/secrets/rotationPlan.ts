@@ -40,6 +40,8 @@ export interface RotationPlan {
    * are not updated.
    */
   readonly unrelated: readonly SwarmObject[]
+  /** The rotations of a certificate's keys. They affect no other services, and are part of the same updates. */
+  readonly keys?: readonly RotationPlan[]
 }
 
 /**
@@ -121,14 +123,17 @@ export const listStacks = ({ affected, existing }: RotationPlan): string[] => [
 ]
 
 export const toFileRotation = (
-  { kind, kept, pruned, to }: RotationPlan,
+  { kind, kept, pruned, to, keys = [] }: RotationPlan,
   stackFile: boolean,
 ): StackFileRotation => ({
   kind,
   from: [...kept, ...pruned].map(({ name }) => name),
   to,
+  keys: keys.map((each) => toFileRotation(each, stackFile)),
   stackFile,
 })
+
+export const withKeys = (plan: RotationPlan): RotationPlan[] => [plan, ...(plan.keys ?? [])]
 
 function findAffectedServices(versions: readonly SwarmObject[], to: SwarmObject | null): AffectedService[] {
   const affected = new Map<string, AffectedService>()

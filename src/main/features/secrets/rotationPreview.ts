@@ -8,7 +8,7 @@ import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
+import { getInheritedLabels, withKeys, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 
 export interface RotationContext {
   readonly services: ReadonlyMap<string, Service>
@@ -93,12 +93,16 @@ const describeLabels = ({ from }: RotationPlan): string =>
   getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
 /** Tells the user how to refer to the new version in the stack file. */
-export const describeStaleFile = ({ kind, to, existing }: RotationPlan, stack: string) =>
+export const describeStaleFile = (plan: RotationPlan, stack: string) =>
   [
-    `Update the ${stack} stack file to use ${to}.`,
-    existing?.stack === stack
-      ? `Set “name: ${to}” on this ${kind}, without “external: true”. The ${kind} belongs to the stack and will be removed with the stack.`
-      : `Set “external: true” and “name: ${to}” on this ${kind}. Otherwise, the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
+    `Update the ${stack} stack file to use ${formatList(withKeys(plan).map(({ to }) => to))}.`,
+    withKeys(plan)
+      .map(({ kind, to, existing }) =>
+        existing?.stack === stack
+          ? `Set “name: ${to}” on this ${kind}, without “external: true”. The ${kind} belongs to the stack and will be removed with the stack.`
+          : `Set “external: true” and “name: ${to}” on this ${kind}. Otherwise, the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
+      )
+      .join(' '),
   ] as const
 
 /**

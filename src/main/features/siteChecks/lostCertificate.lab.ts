@@ -75,14 +75,14 @@ describe.skipIf(!hasLab || !hasTraefik)('a lost certificate, on the lab', { time
       return alerts.filter(({ because, endedAt }) => because?.startsWith('Certificate') && endedAt === null)
     return []
   }
-  const rotate = (secret: string, file: string) =>
+  const rotate = (secret: string, text: string) =>
     lab.runToEnd(
       {
         kind: 'secret.rotate',
         secret,
         keep: 5,
         stackFile: false,
-        data: { from: 'text', text: readFile(file) },
+        data: { from: 'text', text },
       },
       TIMEOUT_MS,
     )
@@ -136,9 +136,10 @@ describe.skipIf(!hasLab || !hasTraefik)('a lost certificate, on the lab', { time
     await expectSite('issued', 'up', 'No certificate yet')
   })
 
-  it('fails a rotation that breaks the certificate, and alerts until the key matches again', async () => {
+  it('fails a rotation that breaks the certificate, and alerts until it is repaired', async () => {
     await waitFor(async () => expect(await readAlerts()).toEqual([]))
-    const failed = await rotate('edge_crt', 'new.crt')
+    await expect(rotate('edge_crt', readFile('new.crt'))).rejects.toThrow('does not match the current key')
+    const failed = await rotate('edge_crt', 'not a certificate')
     expect(failed, formatOperation(failed)).toMatchObject({
       state: 'failed',
       detail: expect.stringMatching(
@@ -148,7 +149,7 @@ describe.skipIf(!hasLab || !hasTraefik)('a lost certificate, on the lab', { time
     await waitFor(async () =>
       expect(await readAlerts()).toMatchObject([{ ruleName: 'Site down', link: { name: 'edge_shop' } }]),
     )
-    const repaired = await rotate('edge_key', 'new.key')
+    const repaired = await rotate('edge_crt', readFile('old.crt'))
     expect(repaired.state, formatOperation(repaired)).toBe('converged')
     await waitFor(async () => expect(await readAlerts()).toEqual([]))
   })

@@ -1,9 +1,11 @@
 // Tests the routes for secrets, configs, networks and credentials against the whole application and the demo
 // swarm, including invalid input and large or binary content.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
+import { createAuthority } from '../../../testing/apps/testCertificates.ts'
+import * as secretValues from '../../core/containers/readSecretValues.ts'
 import { startWebHost, type WebHost } from '../webServer.ts'
 import { VALUE_NOT_SAVED } from '../../features/secrets/secretOrConfigValue.ts'
 
@@ -164,4 +166,30 @@ it('responds to a rotation when it has finished', async () => {
     data: { state: 'converged', target: { name: 'turned_v2' } },
   })
   expect(await send('GET', 'secrets/turned')).toMatchObject({ status: 404 })
+})
+
+it('renews a certificate with its key, which appears in no response or audit entry', async () => {
+  const { issue } = createAuthority()
+  const [old, next] = [issue(['shop.test']), issue(['shop.test'])]
+  const read = vi.spyOn(secretValues, 'readSecretValues').mockImplementation(async (secrets) => ({
+    values: new Map(secrets.map(({ id }) => [id, btoa(old.chain + old.key)])),
+    problem: '',
+  }))
+  onTestFinished(() => read.mockRestore())
+  const renew = (body: object) => send('POST', 'secrets/auth_db-password/rotate?wait=0', body)
+  const responses = [
+    await renew({ base64: btoa(next.key), key: next.key }),
+    await renew({ text: next.chain, key: old.key }),
+    await renew({ text: next.chain, key: next.key }),
+  ]
+  expect(responses).toMatchObject([
+    { status: 400, field: 'base64' },
+    { status: 400, field: 'key' },
+    { success: true },
+  ])
+  const audit = await app.handlers.actions.audit(
+    { limit: 50 },
+    { signal: AbortSignal.timeout(5000), caller: { via: 'rest', user: 'ana' } },
+  )
+  expect(JSON.stringify([responses, audit])).not.toContain('PRIVATE KEY-')
 })

@@ -1,6 +1,14 @@
-// Opens the dialogs that create or rotate a secret or config.
+// Opens the dialogs that create or rotate a secret or config, or renew a certificate.
 import { NumberInput } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
 import type { SwarmObject, ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { errorData } from '../../api/keepStreamOpen.ts'
+import { CertificateFields } from '../../ui/form/CertificateFields.tsx'
+import { useSecretMask } from '../../ui/form/useSecretMask.ts'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { type DialogControl, openDialog } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
@@ -11,7 +19,7 @@ import {
   type CreateSecretOrConfigDialogProps,
 } from './CreateSecretOrConfigDialog.tsx'
 import { ValueField } from './ValueField.tsx'
-import { emptyValue, parseValue, type ValueForm } from './valueForm.ts'
+import { emptyValue, hasCertificate, parseValue, type ValueForm } from './valueForm.ts'
 
 export const openCreate = (
   connectionId: string,
@@ -42,6 +50,43 @@ export const openRotate = (
     560,
   )
 
+interface ServedCertificate {
+  readonly connectionId: string
+  readonly service: string
+  readonly fingerprint: string
+}
+
+export const openRenew = (served: ServedCertificate): void =>
+  openDialog('Renew the certificate', (control) => <RenewDialog served={served} control={control} />, 560)
+
+function RenewDialog({
+  served,
+  control,
+}: {
+  readonly served: ServedCertificate
+  readonly control: DialogControl
+}) {
+  const client = useClient()
+  const { data, error, refetch } = useQuery({
+    queryKey: ['certificate', served],
+    queryFn: ({ signal }) => client.secrets.findCertificate(served, { signal }),
+    gcTime: 0,
+    staleTime: Infinity,
+  })
+  if (data !== undefined)
+    return (
+      <RotateDialog
+        connectionId={served.connectionId}
+        object={data}
+        versions={[]}
+        control={control}
+        isRenewal
+      />
+    )
+  if (error !== null) return <ErrorNotice error={errorData(error)} onRetry={() => void refetch()} />
+  return <LoadingRows label="Finding the certificate" rows={2} />
+}
+
 interface RotateDialogProps {
   readonly connectionId: string
   readonly object: SwarmObject
@@ -50,10 +95,14 @@ interface RotateDialogProps {
   /** An existing version that all services switch to. If omitted, a new version is created. */
   readonly to?: SwarmObject | undefined
   readonly control: DialogControl
+  /** Set if the object is known to hold a certificate. */
+  readonly isRenewal?: boolean
 }
 
-function RotateDialog({ connectionId, object, versions, to, control }: RotateDialogProps) {
+function RotateDialog({ connectionId, object, versions, to, control, isRenewal = false }: RotateDialogProps) {
   const { kind, name } = object
+  // Not a form value, because those are saved in drafts.
+  const [key, setKey] = useState('')
   const initial: ValueForm & { readonly keep: string | number } = {
     ...emptyValue,
     keep: 1,
@@ -68,24 +117,33 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
         [kind]: name,
         keep: keep === '' ? null : Number(keep),
         data: 'data' in parsed ? parsed.data : null,
+        ...((isRenewal || (key !== '' && hasCertificate(value))) && { key }),
       })
     },
   })
   const draft = useDialogDraft(
-    kind === 'config' && to === undefined ? { connectionId, form: kind, subject: object.id } : null,
+    kind === 'config' && to === undefined && !isRenewal
+      ? { connectionId, form: kind, subject: object.id }
+      : null,
     form,
     control,
   )
   const parsed = parseValue(kind, form.values)
+  const { source, text, file } = form.values
+  const hasKeyField = isRenewal || hasCertificate(form.values)
+  const valueFields = source === 'text' || source === 'file' ? ['data', 'certificate'] : []
+  const label = isRenewal ? 'Renew' : `Rotate ${object.base}`
+  const mask = useSecretMask(key + (source === 'file' ? (file?.base64 ?? '') : text))
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in parsed && parsed.redacted }}
+      masked={{ data: 'data' in parsed && parsed.redacted, key: mask }}
+      errorFields={isRenewal ? ['certificate', 'key'] : [...valueFields, ...(hasKeyField ? ['key'] : [])]}
       onTitle={control.setTitle}
       onClose={draft.close}
-      confirm={`Rotate ${object.base}`}
-      provisional={`Rotate ${object.base}`}
+      confirm={label}
+      provisional={isRenewal ? `Renew the certificate in ${object.base}` : label}
       showDetails={form.errors['keep'] !== undefined}
       details={
         <NumberInput
@@ -99,14 +157,37 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
         />
       }
     >
-      {draft.notice}
-      <ValueField
-        kind={kind}
-        form={form.values}
-        parsed={parsed}
-        versions={versions.length > 1 ? versions : []}
-        onChange={form.set}
-      />
+      {({ refusal }) => (
+        <>
+          {draft.notice}
+          {!isRenewal && (
+            <ValueField
+              kind={kind}
+              form={form.values}
+              parsed={
+                refusal && valueFields.includes(refusal.field ?? '')
+                  ? { error: `${refusal.message} ${refusal.hint}`, isEmpty: false }
+                  : parsed
+              }
+              versions={versions.length > 1 ? versions : []}
+              onChange={form.set}
+            />
+          )}
+          {hasKeyField && (
+            <CertificateFields
+              values={{ certificate: text, key }}
+              onChange={(changes) =>
+                changes.certificate === undefined
+                  ? setKey(changes.key ?? '')
+                  : form.set({ text: changes.certificate })
+              }
+              refusal={refusal}
+              keyDescription="Only if the certificate has a new key."
+              isKeyOnly={!isRenewal}
+            />
+          )}
+        </>
+      )}
     </DraftActionForm>
   )
 }

@@ -1,6 +1,7 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
 import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import {
@@ -12,7 +13,7 @@ import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { ConfigContent } from './ConfigContent.tsx'
 import { ObjectVersions } from './SecretOrConfigPage.tsx'
-import { openCreate } from './openDialogs.tsx'
+import { openCreate, openRotate } from './openDialogs.tsx'
 
 const secret = (name: string, ...services: string[]): SwarmObject => ({
   kind: 'secret',
@@ -120,6 +121,31 @@ describe('a new secret', () => {
     await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(1))
     expect(view.dumpCache()).not.toContain('correct-horse')
   })
+})
+
+it('asks for the key if the new value is a certificate, and checks each key', async () => {
+  const view = renderCluster(versions(secret('crt', 'proxy')), {
+    answers: {
+      ...responses,
+      'actions.preview': (input) => {
+        if (JSON.stringify(input).includes('right-key')) return preview({ confirm: 'Renew' })
+        throw new AppError('input.invalid', 'No match.', { field: 'key', hint: 'Add its key.' })
+      },
+    },
+  })
+  openRotate('c1', secret('crt', 'proxy'), [])
+  const dialog = within(await screen.findByRole('dialog'))
+  expect(dialog.queryByRole('textbox', { name: 'Private key' })).toBeNull()
+  await userEvent.click(dialog.getByRole('textbox', { name: 'Value' }))
+  await userEvent.paste('-----BEGIN CERTIFICATE-----')
+  const key = dialog.getByRole('textbox', { name: 'Private key' })
+  await waitFor(() => expect(key).toHaveAccessibleDescription(/No match\. Add its key\./))
+  expect(dialog.getAllByText(/No match/)).toHaveLength(1)
+  expect(await accessibilityFindings()).toEqual([])
+  await userEvent.type(key, 'right-key')
+  await userEvent.click(await dialog.findByRole('button', { name: 'Renew' }))
+  await waitFor(() => expect(view.inputsOf('actions.run')).toMatchObject([{ action: { key: 'right-key' } }]))
+  expect(view.dumpCache()).not.toContain('right-key')
 })
 
 it('copies all of a config that is too large to show in full', async () => {

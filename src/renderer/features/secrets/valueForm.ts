@@ -79,6 +79,14 @@ export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
   }
 }
 
+export const hasCertificate = ({ source, text, file }: ValueForm): boolean =>
+  (source === 'text'
+    ? text
+    : source === 'file'
+      ? atob(file?.base64 ?? '').replaceAll('\0', '')
+      : ''
+  ).includes('-BEGIN CERTIFICATE-')
+
 /** Adds a new random value to a change of the form. */
 export function withRandomValue(form: ValueForm, patch: Partial<ValueForm>): Partial<ValueForm> {
   const { length, alphabet } = { ...form, ...patch }

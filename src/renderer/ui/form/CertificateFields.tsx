@@ -22,15 +22,18 @@ interface CertificateFieldsProps {
   /** Shown if its field is `certificate` or `key`. */
   readonly refusal: AppErrorData | null
   readonly keyDescription?: string
+  /** Set it if the form has its own input for the certificate. */
+  readonly isKeyOnly?: boolean
 }
 
-export function CertificateFields({ values, onChange, refusal, keyDescription }: CertificateFieldsProps) {
+export function CertificateFields(props: CertificateFieldsProps) {
+  const { values, onChange, refusal, keyDescription, isKeyOnly = false } = props
   const [unreadable, setUnreadable] = useState<string | null>(null)
   const descriptions = {
     certificate: 'PEM, with its intermediate certificates.',
     key: keyDescription ?? 'Leave it empty if the certificate’s file contains the key.',
   }
-  return (['certificate', 'key'] as const).map((field) => {
+  return (['certificate', 'key'] as const).slice(isKeyOnly ? 1 : 0).map((field) => {
     const set = (text: string) => {
       setUnreadable(null)
       onChange({ [field]: text })
@@ -41,7 +44,9 @@ export function CertificateFields({ values, onChange, refusal, keyDescription }:
         <Textarea
           label={LABELS[field]}
           description={descriptions[field]}
-          rows={4}
+          autosize
+          minRows={3}
+          maxRows={3}
           value={values[field]}
           onChange={(event) => set(event.currentTarget.value)}
           error={unreadable === field ? 'The file could not be read.' : error}
@@ -54,8 +59,8 @@ export function CertificateFields({ values, onChange, refusal, keyDescription }:
           onChange={(file) => file && void readText(file).then(set, () => setUnreadable(field))}
           inputProps={{ 'aria-label': `File with the ${LABELS[field].toLowerCase()}` }}
         >
-          {(props) => (
-            <Button size="compact-xs" variant="default" {...props}>
+          {(button) => (
+            <Button size="compact-xs" variant="default" {...button}>
               Choose a file…
             </Button>
           )}

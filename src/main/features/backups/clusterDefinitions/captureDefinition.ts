@@ -17,7 +17,7 @@ import type { StoredDefinition } from './definitionStore.ts'
 import { isMissing, missingGap, noteGap } from './missingDataWarnings.ts'
 import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'
 import { readHostPaths } from './readHostPaths.ts'
-import { readSecretValues } from './readSecretValues.ts'
+import { readSecretValues } from '../../../core/containers/readSecretValues.ts'
 import { readSwarm, secretIdsOf, type SwarmSnapshot } from './readSwarm.ts'
 import { saveImages, type StoreImage } from './saveImages.ts'
 

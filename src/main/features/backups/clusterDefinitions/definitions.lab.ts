@@ -10,7 +10,7 @@ import { localClient } from '../../../../shared/rpc/localClient.ts'
 import { decodeDefinition, decodeFile } from '../../../../testing/decodeClusterDefinition.ts'
 import { dockerOn, formatOperation, labApp } from '../../../../testing/lab/labApp.ts'
 import { hasLab, labScript, tryOn } from '../../../../testing/lab/labMachines.ts'
-import { READER_IMAGE } from './readSecretValues.ts'
+import { READER_IMAGE } from '../../../core/containers/readSecretValues.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const UNPUSHED = 'registry.lab:5000/unpushed:1'

@@ -7,7 +7,7 @@ import type { BackupAction } from '../create/backupPlan.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { planDefinition } from './captureDefinition.ts'
 import { findExpiredDefinitions } from './definitionRetention.ts'
-import { READER_IMAGE } from './readSecretValues.ts'
+import { READER_IMAGE } from '../../../core/containers/readSecretValues.ts'
 
 export function describeDefinition(
   action: BackupAction,

@@ -1,5 +1,4 @@
 // Saves the images that exist only on the swarm's nodes, because a rebuilt cluster could not pull them.
-import { z } from 'zod'
 import { isInSwarmRegistry, storeService } from '../../../../shared/apps/swarmRegistry.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterDefinition, SavedImage } from '../../../../shared/state/clusterDefinition.ts'
@@ -8,10 +7,9 @@ import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
 import { toFamiliarImage } from '../../../core/docker/imageReference.ts'
-import { inspectImage, readImageArchive } from '../../../core/docker/api/images.ts'
+import { readImageArchive } from '../../../core/docker/api/images.ts'
+import { findImage, type FoundImage } from '../../../core/containers/findImage.ts'
 import { isInContainerdStore, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
@@ -19,29 +17,6 @@ import { isLocalImage } from '../../../../shared/apps/localImages.ts'
 
 const LOOKUP_TIMEOUT_MS = 15_000
 const EXPORT_TIMEOUT_MS = 2 * 60 * 60_000
-
-const imageRecord = z.object({ Id: z.string(), RepoDigests: list(z.string()) })
-type FoundImage = z.infer<typeof imageRecord> & { readonly engine: Engine; readonly nodeId: string }
-
-/** Looks up the image on each node in turn and returns the first match. Skips nodes that do not respond. */
-export async function findImage(
-  image: string,
-  nodeIds: Iterable<string>,
-  context: ActionContext,
-): Promise<FoundImage | null> {
-  const subject = `image ${image}`
-  for (const nodeId of nodeIds) {
-    const signal = withTimeout(context.signal, LOOKUP_TIMEOUT_MS)
-    try {
-      const engine = await (await context.tools.nodeHost(nodeId, signal)).engine(signal)
-      const raw = await inspectImage(engine, image, signal)
-      return { ...parseRecord(imageRecord, raw, subject), engine, nodeId }
-    } catch {
-      context.signal.throwIfAborted()
-    }
-  }
-  return null
-}
 
 async function isFromRegistry(
   image: string,

@@ -5,7 +5,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Log } from '../../../core/deps.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import { cleanUpScratch } from '../../../core/containers/scratchContainers.ts'
-import { removeAbandonedReaders } from '../clusterDefinitions/readSecretValues.ts'
+import { removeAbandonedReaders } from '../../../core/containers/readSecretValues.ts'
 import { removeAbandonedStaging } from '../restore/restoreStaging.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 

@@ -53,31 +53,33 @@ export async function prepareFileRotation(
   const from = getNewestRevision(context.tools.stacks, saved)
   const source = getSavedSource(from, context.tools.stacks)
   const { kind } = change
-  const section = `${kind}s` as const
   const { file: loaded } = loadStack(source)
-  const edits =
-    change.kind === 'volume'
-      ? listShareEdits(loaded?.volumes ?? {}, stack, change)
-      : Object.entries(loaded?.[section] ?? {}).flatMap(([key, object]) =>
-          change.from.includes(engineName(stack, key, object))
-            ? { key, apply: (declaration: YAMLMap) => declareExternal(declaration, key, change.to) }
-            : [],
-        )
-  const keys = edits.map(({ key }) => key)
-  if (keys.length === 0) return null
+  const edits = [change, ...(('keys' in change && change.keys) || [])].flatMap((each) => {
+    const section = `${each.kind}s` as const
+    const found =
+      each.kind === 'volume'
+        ? listShareEdits(loaded?.volumes ?? {}, stack, each)
+        : Object.entries(loaded?.[section] ?? {}).flatMap(([key, object]) =>
+            each.from.includes(engineName(stack, key, object))
+              ? { key, apply: (declaration: YAMLMap) => declareExternal(declaration, key, each.to) }
+              : [],
+          )
+    return found.map((edit) => ({ ...edit, section }))
+  })
+  if (edits.length === 0) return null
   const declares = (text: string): boolean =>
-    keys.every((key) => getPath(parseComposeRoot(text), section, key) !== undefined)
+    edits.every(({ section, key }) => getPath(parseComposeRoot(text), section, key) !== undefined)
   const { path = '', text = '' } =
     (kind === 'volume' ? source : withNameSupport(source)).files.findLast(
       (each) => source.compose.includes(each.path) && declares(each.text),
     ) ?? {}
   const file = new YamlFile(path, text)
-  const declarations = file.root && inlineValue(file, file.root, section)
   const unsupported = fileUnchangedError(
     `Swarmdeck cannot change this ${kind} in the stack file automatically.`,
   )
-  if (!isMap(declarations)) throw unsupported
-  for (const { key, apply } of edits) {
+  for (const { section, key, apply } of edits) {
+    const declarations = file.root && inlineValue(file, file.root, section)
+    if (!isMap(declarations)) throw unsupported
     const old = inlineValue(file, declarations, key)
     if (!isMap(old) || old.anchor !== undefined) throw unsupported
     apply(old, file)
@@ -99,15 +101,12 @@ export async function prepareFileRotation(
     findChangedFields(digests, running[name]).some((field) => !fields.get(name)?.includes(field)),
   )
   if (hasOtherChanges) assertDeployed(from, saved)
-  const excerptOf = (yaml: string): string =>
-    stringify(
-      {
-        [section]: Object.fromEntries(
-          keys.map((key) => [key, getPath(parseComposeRoot(yaml), section, key)]),
-        ),
-      },
-      (key, value) => (key === 'o' ? maskOptionValue(String(value)) : value),
-    )
+  const excerptOf = (yaml: string): string => {
+    const excerpt: Record<string, Record<string, unknown>> = {}
+    for (const { section, key } of edits)
+      (excerpt[section] ??= {})[key] = getPath(parseComposeRoot(yaml), section, key)
+    return stringify(excerpt, (key, value) => (key === 'o' ? maskOptionValue(String(value)) : value))
+  }
   return {
     ...saved,
     from,

@@ -1,6 +1,8 @@
 // These tests are slow because the demo engine takes time to complete a service update.
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+import { createAuthority } from '../../../../testing/apps/testCertificates.ts'
+import * as secretValues from '../../../core/containers/readSecretValues.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { testStack } from '../../../../testing/stacks/testStack.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
@@ -162,4 +164,27 @@ test('a rotation declares the new version, and its undo restores the declaration
   }
   await shop.run({ ...rotation, stackFile: false })
   expect(await shop.redeploy()).toContain(`drift ${service}`)
+})
+
+test('a renewal saves the certificate and its key in one revision, as does its undo', async () => {
+  const { issue } = createAuthority()
+  const [old, next] = [issue(['shop.test']), issue(['shop.test'])]
+  const read = vi.spyOn(secretValues, 'readSecretValues').mockImplementation(async (secrets) => ({
+    values: new Map(secrets.map(({ id, name }) => [id, btoa(name.endsWith('_v2') ? next.key : old.key)])),
+    problem: '',
+  }))
+  onTestFinished(() => read.mockRestore())
+  const text = compose().replace('    secrets: [token]\n    deploy: {replicas', '    deploy: {replicas')
+  const contents = { 'compose.yml': text, 'token.txt': old.key, 'motd.txt': old.chain }
+  const sources = Object.entries(contents).map(([path, content]) => ({ path, text: content }))
+  await shop.deploy({ files: sources, compose: ['compose.yml'], env: {} })
+  const data = { from: 'text', text: next.chain } as const
+  const { undo } = await shop.run({ kind: 'config.rotate', config: `${stack}_motd`, data, key: next.key })
+  await expectFile(
+    text
+      .replace('file: token.txt', `external: true\n    name: ${stack}_token_v2`)
+      .replace('file: motd.txt', `external: true, name: ${stack}_motd_v2`),
+  )
+  await shop.run(undo)
+  await expectFile(text)
 })

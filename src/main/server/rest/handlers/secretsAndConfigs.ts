@@ -153,7 +153,7 @@ function hasDriver(kind: ObjectKind, { driver, text, base64, generate }: Json): 
 function toRestError(body: Json, error: unknown): unknown {
   if (!(error instanceof AppError) || error.field === undefined) return error
   const field = body['base64'] !== undefined ? 'base64' : body['generate'] !== undefined ? 'generate' : 'text'
-  return atField(error, error.field.replace(/^(?:action\.)?data(?:\.text)?/, field))
+  return atField(error, error.field.replace(/^(?:action\.)?(?:data(?:\.text)?|certificate)/, field))
 }
 
 const without = (body: Json, ...names: readonly string[]): Json =>

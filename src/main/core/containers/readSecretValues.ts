@@ -1,30 +1,20 @@
 // Docker's API never returns a secret's value, so each value is read from a container that mounts it.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
-import type { SavedObject } from '../../../../shared/state/clusterDefinition.ts'
-import { pathInContainer } from '../../../../shared/model/swarm/secretOrConfig.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import {
-  removeLeftoverServices,
-  runTemporaryService,
-  type TemporaryService,
-} from '../../../core/containers/temporaryService.ts'
-import { listTasks } from '../../../core/docker/api/services.ts'
-import { execStream } from '../../../core/docker/containerExec.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
-import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
-import {
-  createScratchName,
-  isAbandoned,
-  scratchLabel,
-  scratchLabels,
-} from '../../../core/containers/scratchContainers.ts'
-import { findImage } from './saveImages.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { pathInContainer, type SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import type { ActionContext } from '../actions/defineAction.ts'
+import { removeLeftoverServices, runTemporaryService, type TemporaryService } from './temporaryService.ts'
+import { listTasks } from '../docker/api/services.ts'
+import { execStream } from '../docker/containerExec.ts'
+import type { Engine } from '../docker/engine.ts'
+import { list, parseRecord, text } from '../docker/fieldSchemas.ts'
+import { HELPER_IMAGE, HELPER_IMAGES } from '../images/helperImage.ts'
+import { forEachConcurrent } from '../jobs/forEachConcurrent.ts'
+import { waitUntil } from '../jobs/waitUntil.ts'
+import { createScratchName, isAbandoned, scratchLabel, scratchLabels } from './scratchContainers.ts'
+import { findImage } from './findImage.ts'
 
 /**
  * The image of the temporary service that reads secrets. Never use an application's image here: the
@@ -47,6 +37,8 @@ const taskRecord = z.object({
       .nullish(),
   }),
 })
+
+type SecretRef = Pick<SwarmObject, 'id' | 'name'>
 
 interface SecretMount {
   readonly secretId: string
@@ -80,12 +72,12 @@ async function listMounts({ engine, signal }: ActionContext): Promise<SecretMoun
  * @returns the base64-encoded values by secret ID, and a `problem` if some could not be read
  */
 export async function readSecretValues(
-  secrets: readonly SavedObject[],
+  secrets: readonly SecretRef[],
   warn: (message: string) => void,
   context: ActionContext,
 ) {
   const values = new Map<string, string>()
-  const unread = (): SavedObject[] => secrets.filter(({ id }) => !values.has(id))
+  const unread = (): SecretRef[] => secrets.filter(({ id }) => !values.has(id))
   const readFrom = (mounts: readonly SecretMount[]): Promise<void> => {
     const byId = Map.groupBy(mounts, ({ secretId }) => secretId)
     return forEachConcurrent(unread(), PARALLEL_READS, async ({ id }) => {
@@ -134,7 +126,7 @@ async function readFile(
  * is stopped, or the service's image has no `cat`.
  */
 async function withReader(
-  secrets: readonly SavedObject[],
+  secrets: readonly SecretRef[],
   read: (mounts: readonly SecretMount[]) => Promise<void>,
   warn: (message: string) => void,
   context: ActionContext,

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { sampleNode, sampleState } from '../../../../testing/state/samples.ts'
-import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
+import { FakeDataSwarm } from '../../../testing/backups/fakeDataSwarm.ts'
 import { readSecretValues } from './readSecretValues.ts'
 
 test('warns if the temporary service cannot be removed', async () => {
@@ -21,7 +21,7 @@ test('warns if the temporary service cannot be removed', async () => {
     nodeHost: async () => fakeHost({ engine }),
   })
   const warn = vi.fn<(message: string) => void>()
-  await readSecretValues([{ id: 'id', name: 'token', stack: null, spec: {} }], warn, {
+  await readSecretValues([{ id: 'id', name: 'token' }], warn, {
     engine,
     tools,
     signal: new AbortController().signal,
@@ -45,7 +45,7 @@ test.each([
   swarm.node1.addContainer('web', {})
   swarm.node1.intercept = ({ line }) => (line === 'GET /tasks' ? [task] : undefined)
   swarm.node1.onExec = () => output
-  const secrets = [{ id: 'id', name: 'token', stack: null, spec: {} }]
+  const secrets = [{ id: 'id', name: 'token' }]
   const { values } = await readSecretValues(secrets, () => {}, swarm.context())
   expect([...values.values()]).toEqual(expected)
 })
