@@ -16,6 +16,7 @@ export type Override = z.infer<typeof override>
 
 /** The settings of a deploy or a connection that can resolve a problem. */
 export const fixOption = z.enum([
+  'addressPassword',
   'adopt',
   'buildCredentials',
   'buildNode',

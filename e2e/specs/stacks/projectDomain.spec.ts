@@ -126,7 +126,7 @@ test(
     })
 
     await test.step('a changed domain stays after a rollback, as does the migration’s output', async () => {
-      await screen.button('Edit domain…').click()
+      await screen.button('Edit address…').click()
       const dialog = new ActionDialog(page)
       await dialog.root.getByRole('textbox', { name: 'Domain' }).fill('https://store')
       await expect(dialog.root.getByText('Enter a domain')).toBeVisible()

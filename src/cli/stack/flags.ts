@@ -63,7 +63,11 @@ const upFlags: readonly Flag[] = [
   { name: 'dry-run', help: 'show the plan, and build and change nothing' },
   { name: 'choose', value: 'ID=OPTION', help: 'make a choice, which later deploys keep; repeatable' },
   ...conflictFlags,
-  { name: 'domain', value: 'SERVICE=NAME', help: 'give a service a domain with HTTPS, or none; repeatable' },
+  {
+    name: 'domain',
+    value: 'SERVICE=NAME',
+    help: 'give a service a domain[/path] with HTTPS, or none; repeatable',
+  },
   { name: 'before', value: 'SERVICE=CMD', help: 'run a command before each release, or none; repeatable' },
   { name: 'email', value: 'ADDRESS', help: 'email for Let’s Encrypt, if the swarm has no Traefik' },
   { name: 'registry', value: 'PREFIX', help: 'push built images to a registry, or none' },

@@ -19,6 +19,7 @@ const DEFAULT_HINTS: Partial<Record<ErrorCode, string>> = {
 }
 
 const OPTIONS: Record<FixOption, string> = {
+  addressPassword: 'Set it in the variable SWARMDECK_SITE_PASSWORD.',
   adopt: 'To replace them, pass --adopt, and check the plan with --dry-run first. For another name, pass -p.',
   buildCredentials: 'Run docker login for the base image’s registry on this computer.',
   buildNode: 'To choose another node, pass --build-on NODE or --build-on auto.',

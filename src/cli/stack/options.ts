@@ -5,10 +5,11 @@ import { logQuery } from '../../shared/contract/logs.ts'
 import { toBeforeChoice } from '../../shared/compose/beforeCommands.ts'
 import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
-import { domainChanges, domainOptions, type DomainChanges } from '../../shared/compose/projectDomains.ts'
+import { domainChanges, domainOptions } from '../../shared/compose/projectDomains.ts'
 import { resolveImage, stackName } from '../../shared/model/swarm/stack.ts'
 import { parseDuration } from '../../shared/text/units.ts'
 import { describeUnknown, type StackVerb } from '../arguments.ts'
+import { isAddressChoice, parseAddresses } from './addressOptions.ts'
 import { flagsByVerb, isComposeOnly } from './flags.ts'
 
 const MAX_TIMEOUT_MS = 24 * 60 * 60_000
@@ -22,21 +23,6 @@ const TRUE_PATTERN = /^(1|t|true)$/i
 function findFingerprint(text: string | undefined): string | undefined {
   const found = text?.match(/SHA256:\S+/g)
   return found?.length === 1 ? found[0] : text
-}
-
-function parseDomains(values: readonly string[], invalid: (message: string) => Error): DomainChanges {
-  const changes = new Map<string, DomainChanges[string]>()
-  for (const value of values) {
-    const [, service, port, names] = /^([^:=]+)(?::(\d+))?=(.+)$/.exec(value) ?? []
-    if (service === undefined || names === undefined)
-      throw invalid(
-        '--domain needs a service and a domain, as in web=shop.example.com or web:8000=shop.example.com.',
-      )
-    const { domains = [], ...earlier } = changes.get(service) ?? {}
-    const all = names === 'none' ? [] : [...domains, ...names.split(',')]
-    changes.set(service, { ...earlier, domains: all, ...(port && { port: Number(port) }) })
-  }
-  return Object.fromEntries(changes)
 }
 
 function parseBefore(value: string, invalid: (message: string) => Error) {
@@ -194,13 +180,17 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     envFiles: allValues('env-file'),
     keepEnv: valuesByFlag.has('keep-env') ? isOn('keep-env') : undefined,
     profiles: allValues('profile'),
-    choices: allValues('choose'),
+    choices: allValues('choose').filter((each) => !isAddressChoice(each)),
     fileChoices: Object.fromEntries(
       (['replace', 'keep'] as const).flatMap((choice) =>
         allValues(`${choice}-file`).map((path) => [path, choice] as const),
       ),
     ),
-    domains: parse('--domain', domainChanges, parseDomains(allValues('domain'), invalid)),
+    domains: parse(
+      valuesByFlag.has('domain') ? '--domain' : '--choose',
+      domainChanges,
+      parseAddresses(allValues('domain'), allValues('choose').filter(isAddressChoice), invalid),
+    ),
     before: Object.fromEntries(allValues('before').flatMap((value) => parseBefore(value, invalid))),
     email: parse('--email', domainOptions.shape.email, lastValue('email')),
     registry: lastValue('registry'),

@@ -2,6 +2,7 @@ import { parseImage } from '../../main/core/docker/imageReference.ts'
 import { AppError } from '../../shared/errors.ts'
 import { normalizeRegistry } from '../../shared/model/containers/registry.ts'
 import type { StackPlan, StackRevision, StackSource } from '../../shared/model/swarm/stack.ts'
+import { withPasswords } from './addressOptions.ts'
 import { formatPlan, formatWarnings, hasChanges } from './formatPlan.ts'
 import { formatProjectPlan, withoutSeenNotes } from './formatProjectPlan.ts'
 import type { Report } from './report.ts'
@@ -26,7 +27,7 @@ export async function planFiles(session: Session, source: StackSource, rebuild =
       renewCredentials,
       rebuild,
       adopt: options.adopt || options.verb !== 'up',
-      domains,
+      domains: withPasswords(domains, session.terminal.env),
       email,
       fileChoices: options.fileChoices,
       prepareStorage: options.verb === 'up',

@@ -1,5 +1,6 @@
 // Domains on a simulated swarm. domains.lab.ts covers Traefik and its certificates.
 import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { compareSync } from 'bcryptjs'
 import Docker from 'dockerode'
 import { startDemoEngine } from '../../demo/engine.ts'
 import { startFastClock } from '../../testing/fastClock.ts'
@@ -16,7 +17,10 @@ async function start(...services: string[]) {
   const demo = await startDemoEngine({ nodes: 1, services: 0, randomEvents: false, speed: 100 })
   onTestFinished(() => demo.close())
   const docker = new Docker({ socketPath: demo.socketPath })
-  const env = { DOCKER_HOST: `unix://${demo.socketPath}`, SWARMDECK_SITE_CHECKS: 'off' }
+  const env: Record<string, string> = {
+    DOCKER_HOST: `unix://${demo.socketPath}`,
+    SWARMDECK_SITE_CHECKS: 'off',
+  }
   /** Each command runs in a new clone. */
   const run = async (code: number, line: string, changed = services, name = 'shop') => {
     const files = { 'compose.yaml': `services:\n${changed.map((each) => `  ${each}\n`).join('')}` }
@@ -36,7 +40,9 @@ async function start(...services: string[]) {
   }
   const listServices = async () =>
     (await docker.listServices()).map(({ Spec }) => Spec?.Name ?? '').toSorted()
-  return { run, inspect, listServices, docker }
+  const readLabels = async (name: string) =>
+    (await docker.listServices({ filters: { name: [name] } }))[0]?.Spec?.Labels ?? {}
+  return { run, inspect, listServices, readLabels, docker, env }
 }
 
 test('sets up Traefik, closes the port, and keeps the domain until it is removed', async () => {
@@ -91,6 +97,67 @@ test('gives several services their domains, and moves one', async () => {
   expect(await run(0, 'up --prune', [web()])).toMatch(/shop.test will not work[^]*--domain SERVICE=none/)
 })
 
+const api = 'api: { image: "nginx:1.27", restart: always, ports: ["9000:9000"] }'
+const LOGIN_LABEL = 'traefik.http.middlewares.shop_api-login.basicauth.users'
+
+test('two services share a domain, and a path outranks a longer rule', async () => {
+  const { run, inspect, readLabels } = await start(web(), api)
+  const readPriority = async () => (await readLabels('shop_api'))['traefik.http.routers.shop_api.priority']
+  await run(0, `up --domain web=shop.test ${EMAIL}`)
+  expect(await run(0, 'up --domain api=shop.test/api')).toContain('route shop.test/api to port 9000 of api')
+  expect([(await inspect()).rule, await readPriority()]).toEqual(['Host(`shop.test`)', undefined])
+  const output = await run(
+    0,
+    'up --domain web=shop.test,www.shop.test --choose services.web.address.redirect=on',
+  )
+  expect(output).toContain('The other domains redirect to shop.test.')
+  expect(output).not.toContain('Warning')
+  expect(await readPriority()).toBe(String(Number((await inspect()).rule?.length) + 1))
+  expect(await run(0, 'up')).toContain('No changes')
+  await run(0, 'up --domain api=shop.test/')
+  expect((await inspect()).rule).toBe('Host(`www.shop.test`)')
+  expect(Object.keys(await readLabels('shop_web')).join()).not.toContain('redirect')
+})
+
+test('keeps a password and headers, stores only the hash, and warns before a password is lost', async () => {
+  const { run, readLabels, docker, env } = await start(web(), api)
+  const protect = 'up --choose services.api.address.user=mia'
+  env['SWARMDECK_SITE_PASSWORD'] = 'open$esame'
+  const first = await run(
+    0,
+    `${protect} --domain api=shop.test --choose services.api.address.header=X-A:b:c ${EMAIL}`,
+  )
+  expect(first).toContain('Visitors must sign in as mia. Responses get X-A.')
+  const labels = await readLabels('shop_api')
+  expect(labels['traefik.http.middlewares.shop_api-headers.headers.customresponseheaders.X-A']).toBe('b:c')
+  expect(compareSync('open$esame', labels[LOGIN_LABEL]?.replace('mia:', '') ?? '')).toBe(true)
+  expect(await run(0, protect)).toContain('No changes')
+  env['SWARMDECK_SITE_PASSWORD'] = 'second'
+  expect(await run(0, `${protect} --dry-run --json`)).not.toMatch(/second|\$2b\$/)
+  delete env['SWARMDECK_SITE_PASSWORD']
+  await run(0, 'up', [web(undefined, '1.28'), api])
+  await run(0, 'rollback shop 1')
+  await run(0, 'up --domain api=shop.test')
+  expect(await readLabels('shop_api')).toEqual(labels)
+
+  const opened = /Warning: shop.test(\/web)? will no longer ask for a password/
+  for (const flag of [
+    '--domain web=shop.test',
+    '--domain web=shop.test/web',
+    '--choose services.api.address.user=none',
+  ])
+    expect(await run(0, `up ${flag} --dry-run`)).toMatch(opened)
+  expect(await run(0, 'up --domain web=www.shop.test --dry-run')).not.toContain('Warning')
+  expect(await run(0, 'up --domain api=none --dry-run')).toMatch(
+    /Warning: .*published again, without a password/,
+  )
+
+  // Without Traefik, a new password must not look as if it were in force.
+  await docker.getService('traefik').remove()
+  env['SWARMDECK_SITE_PASSWORD'] = 'second'
+  expect(await run(1, protect)).toContain('A domain needs the Traefik reverse proxy')
+})
+
 test.each([
   [[web(), 'caddy: { image: caddy, ports: ["443:443"] }'], 'web=shop.test', /has its own proxy: caddy/],
   [
@@ -105,6 +172,20 @@ test.each([
   [[web()], 'web=https://shop.test', /Enter a domain/],
   [[web()], 'web=a`)||Host(`b.test', /Enter a domain/],
   [[web()], 'web:0=shop.test', /--domain/],
+  [[web()], 'web=shop.test/a,www.shop.test', /need the same path/],
+  [[web()], 'web=shop.test/a`b', /The path/],
+  [
+    [web()],
+    'web=shop.test --choose services.web.address.user=mia',
+    /password for mia[^]*SWARMDECK_SITE_PASSWORD/,
+  ],
+  [[web()], 'web=shop.test --choose services.web.address.redirect=on', /needs a second domain/],
+  [[web()], 'web=shop.test --choose services.web.address.password=x', /are user=NAME/],
+  [
+    [web(), web().replace('web', 'b')],
+    'web=shop.test --choose services.b.address.header=A:b',
+    /b has no domain/,
+  ],
   [[web(), web('expose: [80]').replace('web', 'b')], 'web=shop.test --domain b=shop.test', /already has/],
 ])('refuses %j with --domain %s', async (services, flag, message) => {
   const { run, listServices } = await start(...services)

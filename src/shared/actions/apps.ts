@@ -1,7 +1,7 @@
 // Actions on apps, which are services built from a Git repository.
 import { z } from 'zod'
 import { toSources } from '../access/access.ts'
-import { appAddress } from '../apps/appAddress.ts'
+import { addressPassword, appAddress } from '../apps/appAddress.ts'
 import { appSource, appType, imagePrefix } from '../model/apps/app.ts'
 import { previewMark } from '../model/apps/appPreview.ts'
 import { domainName, maskDnsValues, proxyOptions, proxySettings } from '../model/apps/proxy.ts'
@@ -87,7 +87,7 @@ const settingsFields = {
     .regex(/^[^\0\r\n]*$/, 'Enter a path or a single-line command.')
     .optional(),
   /** `password` is the basic auth password for `user`. If it is empty, the current password is kept. */
-  address: appAddress.extend({ password: z.string().max(72).default('') }).optional(),
+  address: appAddress.extend({ password: addressPassword.default('') }).optional(),
 }
 
 interface SecretFields {

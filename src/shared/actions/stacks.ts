@@ -1,7 +1,7 @@
 // Actions on stacks, and on Compose projects on standalone engines. The commands here are approximate. A deploy
 // plan shows more exact commands, because it has access to the stack files.
 import { z } from 'zod'
-import { domainChanges } from '../compose/projectDomains.ts'
+import { addressChange } from '../compose/projectDomains.ts'
 import { toSources } from '../access/access.ts'
 import { adaptChoices, gitLocation, stackName } from '../model/swarm/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -108,7 +108,9 @@ export const restoreStack = describeAction(
     /** The ID of a failed revision. The rollback is refused if the stack has a newer one. */
     replaces: z.string().min(1).optional(),
     /** By default, a project keeps its current domains. */
-    domains: domainChanges.optional(),
+    domains: z.record(z.string().max(255), addressChange.pick({ domains: true, port: true })).optional(),
+    /** If true, a project gets the addresses that it had in that revision. */
+    restoresAddresses: z.boolean().optional(),
     acceptDataLoss,
     acceptOutage,
   }),

@@ -1,20 +1,24 @@
-// The domains of a Compose project's services.
+// The addresses of a Compose project's services.
 import { z } from 'zod'
-import { appAddress, portKey } from '../apps/appAddress.ts'
+import { addressFields, addressPassword, basicAuthKey, portKey, readAddress } from '../apps/appAddress.ts'
 import { proxySettings } from '../model/apps/proxy.ts'
 
 /** Marks a service whose Traefik labels Swarmdeck wrote. Its value is the list of domains, with commas. */
 export const DOMAINS_LABEL = 'swarmdeck.domains'
 
-/** By the service's name in the file. An empty list removes its domains, and other services keep theirs. */
-export const domainChanges = z.record(
-  z.string().max(255),
-  z.object({
-    domains: appAddress.shape.domains,
+/** An omitted field keeps its value. An empty list of domains removes the address. */
+export const addressChange = z
+  .object({
+    ...addressFields,
+    /** Required for a new `user`. Only its hash is stored. */
+    password: addressPassword,
     /** The container port. By default, it comes from the service's `ports`, `expose` or image. */
-    port: z.number().int().min(1).max(65_535).optional(),
-  }),
-)
+    port: z.number().int().min(1).max(65_535),
+  })
+  .partial()
+
+/** By the service's name in the file. Other services keep their addresses. */
+export const domainChanges = z.record(z.string().max(255), addressChange)
 export type DomainChanges = z.infer<typeof domainChanges>
 
 export const domainOptions = z.object({
@@ -31,7 +35,10 @@ export const toRouterName = (service: string): string => service.replaceAll('.',
 /** Returns null if the service has no domain from Swarmdeck. */
 export function readRoute(service: string, labels: Readonly<Record<string, string>>) {
   const domains = labels[DOMAINS_LABEL]?.split(',')
-  return domains ? { domains, port: Number(labels[portKey(toRouterName(service))]) || 0 } : null
+  const router = toRouterName(service)
+  if (domains === undefined) return null
+  const login = labels[basicAuthKey(router)] ?? ''
+  return { ...readAddress(router, labels), domains, login, port: Number(labels[portKey(router)]) || 0 }
 }
 
 /** Prefers a port other than SSH, SMTP, DNS or HTTPS. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { proxyArgs, proxyImage } from '../../../shared/network/proxyService.ts'
-import { parseProxyConfig, getRetryMode, routeLabels } from './traefikLabels.ts'
+import { parseProxyConfig, getRetryMode, routeLabels, withoutRoute } from './traefikLabels.ts'
 import {
   parseTraefikArgs,
   parseTraefikFile,
@@ -11,7 +11,7 @@ import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabe
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
 
-const open = { domains: ['shop.example.com'], path: '', user: '', headers: {} }
+const open = { domains: ['shop.example.com'], path: '', user: '', headers: {}, redirect: false }
 
 test('an address can be read back from its labels, which include the password hash', () => {
   const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)
@@ -20,16 +20,18 @@ test('an address can be read back from its labels, which include the password ha
     path: '/admin',
     user: 'mia',
     headers: { 'X-Frame-Options': 'DENY' },
+    redirect: true,
   }
   const labels = proxy ? routeLabels('shop', { address, login: 'mia:$2b$10$x', port: 80 }, proxy) : {}
   expect(labels).toMatchObject({
     'traefik.http.routers.shop.rule':
       '(Host(`shop.example.com`) || Host(`www.shop.example.com`)) && PathPrefix(`/admin`)',
-    'traefik.http.routers.shop.middlewares': 'shop-login,shop-headers,shop-retry',
+    'traefik.http.routers.shop.middlewares': 'shop-to-first-domain,shop-login,shop-headers,shop-retry',
     'traefik.http.middlewares.shop-login.basicauth.users': 'mia:$2b$10$x',
     'traefik.http.middlewares.shop-headers.headers.customresponseheaders.X-Frame-Options': 'DENY',
   })
   expect(readAppAddress('shop', labels)).toEqual(address)
+  expect(withoutRoute('shop', labels)).toEqual({ labels: {}, others: [] })
   expect(
     readAppAddress('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' }),
   ).toBeNull()

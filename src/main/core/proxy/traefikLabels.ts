@@ -7,9 +7,8 @@ import {
   toRouterRule,
   type AppAddress,
 } from '../../../shared/apps/appAddress.ts'
+import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import type { TraefikOptions } from '../../../shared/network/traefikOptions.ts'
-
-export const noAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
 
 /** The parts of the Traefik configuration that affect an app's labels. */
 export interface Proxy {
@@ -98,6 +97,8 @@ export interface Route {
   readonly login: string
   /** The container port. */
   readonly port: number
+  /** By default, Traefik uses the length of the rule. */
+  readonly priority?: number | undefined
 }
 
 /** Traefik briefly keeps sending requests to a task that is stopping. A retry sends them to another task. */
@@ -113,33 +114,29 @@ const retryLabels = (app: string, retries: RetryMode): Record<string, string> =>
 /** @param others middlewares that were added outside Swarmdeck */
 export function routeLabels(
   app: string,
-  { address, login, port }: Route,
+  { address, login, port, priority }: Route,
   proxy: Proxy,
   others: readonly string[] = [],
 ): Record<string, string> {
   const router = routerLabelPrefix(app)
   const rule = toRouterRule(address)
   const { provider, network, entryPoint, plainEntryPoint, certificates, constraints, retries } = proxy
-  const { labels, names } = middlewareLabels(app, address, login)
+  const { labels, names } = middlewareLabels(app, address, login, others)
   // Retry comes last, so that requests rejected by another middleware are not retried.
-  const middlewareNames = [...others, ...names, ...(retries === 'none' ? [] : [`${app}-retry`])]
-  const middlewaresLabel = (name: string): Record<string, string> =>
-    middlewareNames.length === 0 ? {} : { [`${name}.middlewares`]: middlewareNames.join(',') }
+  const middlewareNames = [...names, ...(retries === 'none' ? [] : [`${app}-retry`])]
+  const routerLabels = (name: string, entryPoints: string): Record<string, string> => ({
+    [`${name}.rule`]: rule,
+    [`${name}.entrypoints`]: entryPoints,
+    ...(middlewareNames.length > 0 && { [`${name}.middlewares`]: middlewareNames.join(',') }),
+    ...(priority !== undefined && { [`${name}.priority`]: String(priority) }),
+  })
   return {
     'traefik.enable': 'true',
     ...constraints,
-    [`${router}.rule`]: rule,
-    [`${router}.entrypoints`]: entryPoint,
-    ...middlewaresLabel(router),
+    ...routerLabels(router, entryPoint),
     ...(certificates === null ? {} : { [`${router}.tls`]: 'true' }),
     ...(certificates ? { [`${router}.tls.certresolver`]: certificates } : {}),
-    ...(plainEntryPoint === null
-      ? {}
-      : {
-          [`${router}-http.rule`]: rule,
-          [`${router}-http.entrypoints`]: plainEntryPoint,
-          ...middlewaresLabel(`${router}-http`),
-        }),
+    ...(plainEntryPoint !== null && routerLabels(`${router}-http`, plainEntryPoint)),
     ...labels,
     ...retryLabels(app, retries),
     [portKey(app)]: String(port),
@@ -149,7 +146,7 @@ export function routeLabels(
 
 const MANAGED_ROUTER_KEYS = ['rule', 'entrypoints', 'middlewares', 'tls', 'tls.certresolver']
 const isManagedMiddleware = (app: string, name: string): boolean =>
-  ['login', 'headers', 'retry'].some((kind) => name === `${app}-${kind}`)
+  ['login', 'headers', 'to-first-domain', 'retry'].some((kind) => name === `${app}-${kind}`)
 
 /**
  * Removes the labels that `routeLabels` writes. In the result, `others` lists the middlewares that Swarmdeck
@@ -160,12 +157,14 @@ export function withoutRoute(
   labels: Readonly<Record<string, string>>,
 ): { readonly labels: Record<string, string>; readonly others: readonly string[] } {
   const router = routerLabelPrefix(app)
+  // Only a project gets a priority from Swarmdeck. An app's is the user's own.
+  const routerKeys = [...MANAGED_ROUTER_KEYS, ...(DOMAINS_LABEL in labels ? ['priority'] : [])]
   const managedKeys = new Set([
     'traefik.enable',
     'traefik.swarm.network',
     'traefik.docker.network',
     portKey(app),
-    ...MANAGED_ROUTER_KEYS.flatMap((part) => [`${router}.${part}`, `${router}-http.${part}`]),
+    ...routerKeys.flatMap((part) => [`${router}.${part}`, `${router}-http.${part}`]),
   ])
   const isManaged = (key: string): boolean =>
     managedKeys.has(key) ||

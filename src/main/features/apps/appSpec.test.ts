@@ -164,7 +164,14 @@ it('custom Traefik labels survive address changes, and removing the domain detac
     ...withDomain,
     Labels: { ...labelsOf(withDomain), ...customLabels, [middlewares]: 'office,shop-retry' },
   }
-  const address = { domains: ['www.shop.example'], path: '', user: '', headers: { A: 'b' }, password: '' }
+  const address = {
+    domains: ['www.shop.example'],
+    path: '',
+    user: '',
+    headers: { A: 'b' },
+    redirect: false,
+    password: '',
+  }
   const moved = withSettings(edited, { ...settings, address }, record, routed)
   expect(labelsOf(moved)).toMatchObject({
     ...customLabels,

@@ -1,7 +1,13 @@
 // Pure functions that build an app's service spec for a new app, a new version or changed settings.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { readAppAddress, basicAuthKey, getProxyNetwork, portKey } from '../../../shared/apps/appAddress.ts'
+import {
+  noAddress,
+  readAppAddress,
+  basicAuthKey,
+  getProxyNetwork,
+  portKey,
+} from '../../../shared/apps/appAddress.ts'
 import { readAppRecord, toAppRecordLabel, type AppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/apps/app.ts'
@@ -12,13 +18,7 @@ import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } fro
 import { withNodeIdPin, withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { buildHealthCheck, type HealthCheck, type ImageCapabilities } from '../images/index.ts'
 import { readProxyVariables, withProxyVariables } from './proxyVariables.ts'
-import {
-  noAddress,
-  routeLabels,
-  withoutRoute,
-  type Proxy,
-  type Route,
-} from '../../core/proxy/traefikLabels.ts'
+import { routeLabels, withoutRoute, type Proxy, type Route } from '../../core/proxy/traefikLabels.ts'
 import { LOG_LIMIT } from '../../../shared/services/logLimit.ts'
 import { isLocalImage, versionLabelKey } from '../../../shared/apps/localImages.ts'
 

@@ -22,7 +22,7 @@ const spec = rawSpec.parse({
   },
 })
 const state = emptyClusterState({ state: 'idle' })
-const address = { domains: ['a.test'], path: '', user: '', headers: {} }
+const address = { domains: ['a.test'], path: '', user: '', headers: {}, redirect: false }
 
 test('applies only the edits, and keeps the changes of others', () => {
   const env = { EDITED: '1', REMOVED: '1', UNTOUCHED: '1', GONE: '1' }

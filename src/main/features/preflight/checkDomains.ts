@@ -1,9 +1,11 @@
 // Checks the routes that Swarmdeck writes for apps and projects. Other Traefik labels may share a domain on purpose.
+import { isDeepStrictEqual } from 'node:util'
 import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
 import { readAppRecord, readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import { DOMAINS_LABEL } from '../../../shared/compose/projectDomains.ts'
 import { isDataStoreImage } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
+import { hides, listRankedRoutes } from '../../../shared/network/routePriority.ts'
 import { findRoutes, hostAndPath } from '../../../shared/network/siteCheckUrls.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -59,6 +61,43 @@ export const checkDomainOwners: Check = (services, facts) =>
     }
     return []
   })
+
+/** Finds each path whose requests go to another service, which has a shorter path. */
+function findHiddenPaths(services: Iterable<Service>) {
+  const routes = [...services]
+    .filter(({ labels }) => readCanaryRecord(labels) === null)
+    .flatMap((service) => listRankedRoutes(service.labels).map((route) => ({ ...route, service })))
+  const byHost = Map.groupBy(routes, ({ host }) => host)
+  return routes.flatMap((inner) => {
+    const { host, path, service } = inner
+    const outer = byHost.get(host)?.find((each) => each.service !== service && hides(each, inner))?.service
+    if (outer === undefined || ![outer, service].some(({ labels }) => hasGeneratedRoute(labels))) return []
+    const message = `Traefik would send ${host}${path} to ${outer.name} instead of ${service.name}.`
+    return { message, names: [outer.name, service.name] }
+  })
+}
+
+export const checkHiddenPaths: Check = (services, facts) => {
+  const rerouted = services.filter(
+    ({ before, after }) =>
+      !isDeepStrictEqual(listRankedRoutes(before?.Labels ?? {}), listRankedRoutes(after.Labels ?? {})),
+  )
+  if (rerouted.length === 0) return []
+  const existing = new Set(findHiddenPaths(facts.state.services.values()).map(({ message }) => message))
+  const added = findHiddenPaths(listServicesAfter(services, facts)).filter(
+    ({ message }) => !existing.has(message),
+  )
+  return rerouted.flatMap(({ name }): PreflightProblem | [] => {
+    const { message } = added.find(({ names }) => names.includes(name)) ?? {}
+    if (message === undefined) return []
+    const hint =
+      'Traefik prefers the longer rule. Give the service with the path all domains of the other service.'
+    return {
+      ...warning('plan.domain', name, message, hint),
+      harm: { kind: 'outage', code: 'engine.conflict' },
+    }
+  })
+}
 
 /** Docker answers a name from the first of a task's networks that has it, so Traefik's network can hide a service. */
 export const checkProxyNetwork: Check = (services, facts) =>

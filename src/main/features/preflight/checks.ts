@@ -34,7 +34,12 @@ import {
 } from './checkShares.ts'
 import { checkUnfilledVolumes } from './checkUnfilledVolumes.ts'
 import { checkWindowsPaths } from './checkWindowsPaths.ts'
-import { checkDomainOwners, checkPrivateNetwork, checkProxyNetwork } from './checkDomains.ts'
+import {
+  checkDomainOwners,
+  checkHiddenPaths,
+  checkPrivateNetwork,
+  checkProxyNetwork,
+} from './checkDomains.ts'
 import { checkExistingData } from './checkExistingData.ts'
 import { checkHiddenFiles } from './checkHiddenFiles.ts'
 import { checkEmptiedMounts, checkRenamedData } from './checkProjectMounts.ts'
@@ -77,6 +82,7 @@ export const CHECKS: readonly Check[] = [
   checkMigrations,
   checkRoutes,
   checkDomainOwners,
+  checkHiddenPaths,
   checkProxyNetwork,
   checkPrivateNetwork,
   checkTraefikVersion,

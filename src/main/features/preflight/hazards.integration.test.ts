@@ -543,6 +543,20 @@ describe('an app', () => {
     await runToSuccess(demo, { ...settings, app: 'blog', address: address([]) })
     await runToSuccess(demo, settings)
   })
+
+  it('cannot hide another app’s path with a longer rule, until both have the same domains', async () => {
+    const both = ['wiki.test', 'www.wiki.test']
+    const setAddress = (app: string, domains: string[], path = '') =>
+      ({ kind: 'app.settings', app, address: { domains, path } }) as const
+    for (const app of ['wiki', 'search']) await runToSuccess(demo, actionSchema.parse(await deployAppOf(app)))
+    await runToSuccess(demo, setAddress('wiki', ['wiki.test']))
+    await runToSuccess(demo, setAddress('search', ['wiki.test'], '/s'))
+    const message = 'Traefik would send wiki.test/s to wiki instead of search'
+    await expect(demo.run(setAddress('wiki', both))).rejects.toThrow(message)
+    await runToSuccess(demo, setAddress('search', both, '/s'))
+    await runToSuccess(demo, setAddress('wiki', both))
+    await expect(demo.run(setAddress('search', ['wiki.test'], '/s'))).rejects.toThrow(message)
+  })
 })
 
 describe('harmless changes', () => {

@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { hostAndPath } from '../../../shared/network/siteCheckUrls.ts'
+import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { runSiteGuard, type SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
 import { withNewDomains } from './checkNewDomains.ts'
 import { listSites } from './listSites.ts'
@@ -13,6 +14,15 @@ const answer = (code: number, subject?: string): ProbeResult => ({
   certificate: subject
     ? { subject, issuer: subject, trusted: false, validTo: new Date(4e12), fingerprint: '' }
     : null,
+})
+const TRAEFIK = sampleService({
+  id: 'traefik',
+  name: 'traefik',
+  image: 'traefik:v3.7',
+  networks: ['edge'],
+  ports: [{ published: 443, target: 443, protocol: 'tcp', mode: 'ingress' }],
+  running: 1,
+  desired: 1,
 })
 const unavailable = () => Promise.reject(new Error('unavailable'))
 
@@ -34,14 +44,20 @@ async function check(
     'traefik.http.services.web.loadbalancer.server.port': '80',
     ...more,
   }
-  const services = [sampleService({ id: 'web', labels, running, desired: 1 })]
-  const state = sampleState({ services })
+  const services = [
+    sampleService({ id: 'web', name: 'web', labels, networks: ['edge'], running, desired: 1 }),
+  ]
+  const state = sampleState({
+    services: [...services, TRAEFIK],
+    nodes: [sampleNode({ address: '10.0.0.1' })],
+  })
+  const address = hostAndPath(listSites(state)[0]?.url ?? '')
   const guard = withNewDomains(
     // oxlint-disable-next-line require-yield
     async function* () {
       return earlier
     },
-    repeat ? [] : ['a.test'],
+    repeat ? [] : [address],
     {
       readView: async () => ({ state, services, sites: listSites(state) }),
       unchanged: [],
@@ -118,4 +134,35 @@ test('keeps the result of the other sites', async () => {
 test('skips a service whose checks are off', async () => {
   const result = await check(() => answer(502), null, { 'swarmdeck.check': 'false' })
   expect(result).toEqual({ state: 'converged', detail: expect.any(String), seconds: 0 })
+})
+
+test('does not accept another service’s response for a path', async () => {
+  const rule = { 'traefik.http.routers.web.rule': 'Host(`a.test`) && PathPrefix(`/api`)' }
+  expect(await check((now) => answer(now < 1 ? 200 : 502), null, rule)).toMatchObject({ state: 'failed' })
+})
+
+test.each([
+  [0, 'converged', 3, /was not checked, because Traefik restricts access/],
+  [9, 'converged', 9, /was not checked/],
+  [Infinity, 'failed', 63, /a.test answers without its password/],
+])('verifies a password that Traefik asks for after %d seconds', async (from, state, seconds, detail) => {
+  const login = {
+    'swarmdeck.domains': 'a.test',
+    'traefik.http.middlewares.web-login.basicauth.users': 'mia:x',
+  }
+  expect(await check((now) => answer(now < from ? 200 : 401), null, login)).toEqual({
+    state,
+    seconds,
+    isUnverified: true,
+    detail: expect.stringMatching(detail),
+  })
+})
+
+test('does not pass a domain that cannot be checked', async () => {
+  expect(
+    await check(() => answer(200), null, { 'traefik.http.routers.web.entrypoints': 'private' }),
+  ).toMatchObject({
+    isUnverified: true,
+    detail: expect.stringContaining('a.test was not checked. The port is unknown'),
+  })
 })

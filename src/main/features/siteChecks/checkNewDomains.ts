@@ -2,6 +2,8 @@
 // that does not respond to Traefik fails it.
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { listCertifiedDomains } from '../../../shared/compose/certificateRetry.ts'
+import { readRoute } from '../../../shared/compose/projectDomains.ts'
+import { isCheckDisabled } from '../../../shared/network/siteCheckUrls.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -9,6 +11,7 @@ import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDe
 import { listOwnSites } from './affectedSites.ts'
 import { checkSite, NO_HISTORY } from './checkSite.ts'
 import {
+  describeProtected,
   POLL_INTERVAL_MS,
   readRefreshMs,
   REQUEST_TIMEOUT_MS,
@@ -17,7 +20,7 @@ import {
   type DeployGuardDeps,
 } from './checkSitesAfterDeploy.ts'
 import { isGatewayError, RETRY_HINT } from './diagnoseSite.ts'
-import { isRequested } from './listSites.ts'
+import type { ListedSite } from './listSites.ts'
 import { waitForOldTasks } from './waitForOldTasks.ts'
 
 /** Covers Traefik's next refresh, and a certificate from Let’s Encrypt. */
@@ -44,6 +47,9 @@ export const withNewDomains = (guard: SiteGuard, newDomains: readonly string[], 
     if (view !== null) {
       const refreshMs = await readRefreshMs(listOwnSites(view, []), deps)
       await waitForOldTasks(view, deps.unchanged, refreshMs, () => readView().catch(() => view), signal)
+      // Until Traefik has read the new labels, an earlier route answers for a path or without the password.
+      if (newDomains.some((each) => each.includes('/') || hasPassword(findSite(view.sites, each))))
+        await pause(refreshMs, signal)
     }
     const results = await Promise.all(domains.map((domain) => waitForDomain(domain, deps, signal)))
     const crash = await checkTasks()
@@ -56,7 +62,7 @@ export const withNewDomains = (guard: SiteGuard, newDomains: readonly string[], 
     if (problems.length === 0) return { state: 'converged', detail: 'The site check passed' }
     return {
       state: problems.some(({ state }) => state === 'failed') ? 'failed' : 'converged',
-      detail: problems.map(({ detail }) => detail).join('. '),
+      detail: [...new Set(problems.map(({ detail }) => detail))].join('. '),
       isUnverified: true,
     }
   }
@@ -72,7 +78,19 @@ async function waitForDomain(domain: string, deps: Deps, signal: AbortSignal): P
     const result = await checkDomain(domain, deps, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(
       () => undefined,
     )
-    if (result === null || result?.check.status === 'ok') return null
+    if (result === null) return null
+    if (typeof result === 'string')
+      return { state: 'converged', detail: `${domain} was not checked. ${result}`, isUnverified: true }
+    const isProtected = hasPassword(result?.site)
+    if (isProtected && result?.probe.kind === 'answer' && result.probe.code < 300) {
+      if (Date.now() - startedAt < ROUTE_GRACE_MS) continue
+      const detail = `${domain} answers without its password. Check Traefik’s log, and other routes for this domain`
+      return { state: 'failed', detail, isUnverified: true }
+    }
+    if (result?.check.status === 'ok')
+      return isProtected
+        ? { state: 'converged', detail: describeProtected(result.site.url), isUnverified: true }
+        : null
     const {
       cause,
       text = 'It could not be checked',
@@ -105,10 +123,19 @@ async function waitForDomain(domain: string, deps: Deps, signal: AbortSignal): P
   return null
 }
 
-/** Returns null if the site's checks are off, and undefined if the site is not listed yet. */
+/** @param address a domain with an optional path */
+function findSite(sites: readonly ListedSite[], address: string): ListedSite | undefined {
+  const { hostname, pathname } = new URL(`http://${address}`)
+  return sites.find(({ url }) => URL.parse(url)?.hostname === hostname && new URL(url).pathname === pathname)
+}
+
+const hasPassword = (site: ListedSite | undefined): boolean =>
+  site !== undefined && Boolean(readRoute(site.service.name, site.service.labels)?.login)
+
+/** Returns null if the site's checks are off, any other reason to skip it as text, and undefined if it is not listed yet. */
 async function checkDomain(domain: string, { readView, tools }: Deps, signal: AbortSignal) {
   const { state, sites } = await readView(signal)
-  const site = sites.find(({ url }) => URL.parse(url)?.hostname === domain)
-  if (site !== undefined && !isRequested(site)) return null
-  return site && { ...(await checkSite(site, state, tools, signal, NO_HISTORY)), service: site.service }
+  const site = findSite(sites, domain)
+  if (site?.skipped) return isCheckDisabled(site.service) ? null : site.skipped
+  return site && { ...(await checkSite(site, state, tools, signal, NO_HISTORY)), site, service: site.service }
 }

@@ -70,6 +70,9 @@ type Outcome = { readonly site: GuardedSite } & (
   | { readonly state: 'down'; readonly probe: ProbeResult }
 )
 
+export const describeProtected = (urls: string): string =>
+  `The app behind ${urls} was not checked, because Traefik restricts access`
+
 const isTemporaryError = (code: number): boolean => code >= 502 && code <= 504
 
 /** Leaves out a plain 404, which may be the app's normal response. */
@@ -181,8 +184,7 @@ function summarize(outcomes: readonly Outcome[]): SiteVerdict | null {
     urlsOf(outcomes.flatMap((outcome) => (outcome.state === state ? [outcome.site] : [])))
   const notes = [
     urlsIn('unknown') && `Could not verify ${urlsIn('unknown')}`,
-    urlsIn('protected') &&
-      `The app behind ${urlsIn('protected')} was not checked, because Traefik restricts access`,
+    urlsIn('protected') && describeProtected(urlsIn('protected')),
   ].filter((note) => note !== '')
   return notes.length === 0
     ? { state: 'converged', detail: 'The site check passed' }

@@ -50,6 +50,15 @@ test('reports a working site with its certificate and renewal date', () => {
   })
 })
 
+test('does not count another service’s response for a path whose service has no task', () => {
+  const api = { url: new URL('https://shop.example.com/api'), source: 'route' } as const
+  expect(diagnose(response, {}, api).status).toBe('ok')
+  expect(diagnose(response, {}, { ...api, isRunning: false })).toMatchObject({
+    status: 'bad',
+    text: 'No healthy tasks',
+  })
+})
+
 test('names a CDN as a cause of a redirect loop only if the domain points to no node', () => {
   const loop = { ...response, code: 301, isRedirectLoop: true }
   expect(diagnose({ ...loop, address: '198.51.100.7' }).hint).toMatch(/CDN or proxy.*over HTTPS/)

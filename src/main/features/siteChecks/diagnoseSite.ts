@@ -344,7 +344,9 @@ export function diagnoseSite(probe: ProbeResult, site: Site, found: Diagnostics,
       ...explainNoResponse(site, diagnostics.listeners, `Traefik returned ${code}`),
       extra,
     )
-  if (!site.isRunning && (code === 503 || isPlain404))
+  // Traefik drops the route of a service without tasks, so a route with a shorter path may answer for it.
+  const hasPath = site.source === 'route' && site.url.pathname !== '/'
+  if (!site.isRunning && (code === 503 || isPlain404 || hasPath))
     return result(
       isFirstStart ? 'warn' : 'bad',
       'service',

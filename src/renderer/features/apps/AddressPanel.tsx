@@ -1,24 +1,24 @@
 // Shows and edits an app's address and its Traefik route.
-import { Button, PasswordInput, TagsInput, TextInput } from '@mantine/core'
-import { readAppAddress, basicAuthKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
+import { Button, Text } from '@mantine/core'
+import { noAddress, readAppAddress, basicAuthKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
 import type { App } from '../../../shared/model/apps/app.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { isTraefik } from '../../../shared/network/proxyService.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
-import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { KeyValueEditor, type KeyValue } from '../../ui/form/KeyValueEditor.tsx'
+import { pickErrorMessages } from '../../ui/form/validation.ts'
 import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { AddressFields } from '../addresses/AddressFields.tsx'
+import { checkLogin, toAddress, toAddressValues } from '../addresses/addressValues.ts'
 import classes from './Apps.module.css'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import { SiteState } from './SiteState.tsx'
-
-const emptyAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
 
 export function AddressPanel({ app, service }: { readonly app: App; readonly service: Service }) {
   const connectionId = useConnectionId()
@@ -46,7 +46,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
                 <AddressDialog
                   connectionId={connectionId}
                   app={app.name}
-                  address={address ?? emptyAddress}
+                  address={address ?? noAddress}
                   hasTraefik={traefik !== undefined}
                   control={control}
                 />
@@ -77,6 +77,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
           ...(address === null
             ? [{ label: 'Port', value: String(app.port) }]
             : [{ label: 'Route', value: `${traefik ?? 'Traefik'} forwards to port ${app.port}` }]),
+          ...(address?.redirect ? [{ label: 'Redirect', value: `to ${address.domains[0]}` }] : []),
           ...(address?.user ? [{ label: 'Password', value: `required for user ${address.user}` }] : []),
           ...(headers.length === 0
             ? []
@@ -113,90 +114,39 @@ interface AddressDialogProps {
   readonly control: DialogControl
 }
 
-interface AddressValues extends Omit<AppAddress, 'headers'> {
-  readonly password: string
-  readonly headers: readonly KeyValue[]
-}
-
-const toAddress = ({ domains, path, user, headers }: AddressValues): AppAddress => ({
-  domains,
-  path,
-  user,
-  headers: Object.fromEntries(headers.filter(({ key }) => key !== '').map(({ key, value }) => [key, value])),
-})
-
 function AddressDialog({ connectionId, app, address, hasTraefik, control }: AddressDialogProps) {
-  const headers = Object.entries(address.headers).map(([key, value]) => ({ key, value }))
-  const initial: AddressValues = { ...address, password: '', headers }
+  const savedUser = address.user || undefined
   const form = useFormState({
-    initial,
-    validate: (values) =>
-      validateSettings(app, {
-        address: { ...toAddress(values), password: values.password },
-        from: { address },
-      }),
+    initial: toAddressValues(address),
+    validate: (values) => {
+      const errors = pickErrorMessages(checkLogin(values, savedUser))
+      return Object.keys(errors).length > 0
+        ? { errors }
+        : validateSettings(app, { address: toAddress(values), from: { address } })
+    },
   })
-  const { domains, user, password } = form.values
-  const newAddress = toAddress(form.values)
-  const isRouted = domains.length > 0
+  const { password, ...newAddress } = toAddress(form.values)
   return (
     <SettingsForm
       connectionId={connectionId}
       control={control}
       action={form.data}
-      masked={{ address: { ...newAddress, password: password === '' ? '' : '…' } }}
-      isReady={JSON.stringify(newAddress) !== JSON.stringify(address) || password !== ''}
+      masked={{ address: { ...newAddress, password: password && '…' } }}
+      isReady={stableStringify(newAddress) !== stableStringify(address) || password !== ''}
     >
-      <TagsInput
-        label="Domains"
-        // Keep the empty dropdown closed. Otherwise, Escape would close the dropdown instead of the dialog.
-        dropdownOpened={false}
-        description={
-          hasTraefik
-            ? 'Traefik routes these domains to the app. Leave empty to use a published port.'
-            : 'Domains require the Traefik reverse proxy. Set it up on the Apps page.'
-        }
-        placeholder={isRouted ? '' : 'shop.example.com'}
-        value={domains}
-        onChange={(next) => form.set({ domains: next.map((each) => each.trim().toLowerCase()) })}
-        error={form.errors['address']}
-        data-autofocus
-      />
-      <TextInput
-        {...plainText}
-        label="Path"
-        description="Route only requests under this path. Leave empty to route all paths."
-        placeholder="/shop"
-        {...form.text('path')}
-        disabled={!isRouted}
-      />
-      <div className={classes.pair}>
-        <TextInput
-          {...plainText}
-          label="User"
-          description="Leave empty to allow access without a login."
-          {...form.text('user')}
-          disabled={!isRouted}
-        />
-        <PasswordInput
-          label="Password"
-          description={
-            address.user !== '' && user === address.user
-              ? 'Leave empty to keep the current password.'
-              : 'Stored as a hash.'
-          }
-          {...form.text('password')}
-          disabled={!isRouted || user === ''}
-          autoComplete="new-password"
-        />
-      </div>
-      <KeyValueEditor
-        noun="response header"
-        pairs={form.values.headers}
-        onChange={(headers) => form.set({ headers })}
-        disabled={!isRouted}
-        keyPlaceholder="Strict-Transport-Security"
-      />
+      <AddressFields
+        values={form.values}
+        onChange={form.set}
+        getError={(field) => form.errors[field] ?? form.errors[`address.${field}`]}
+        savedUser={savedUser}
+        hasFocus
+      >
+        <Text size="xs" c="dimmed">
+          {hasTraefik
+            ? 'Without a domain, the app uses a published port.'
+            : 'Domains require the Traefik reverse proxy. Set it up on the Sites page.'}
+        </Text>
+      </AddressFields>
     </SettingsForm>
   )
 }

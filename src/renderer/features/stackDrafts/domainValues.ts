@@ -1,12 +1,11 @@
-// The values of the domain fields, and the options for a plan that they stand for.
+// The values of the address fields, and the options for a plan that they stand for.
 import { domainOptions, type DomainOptions } from '../../../shared/compose/projectDomains.ts'
 import { validate, type Validated } from '../../ui/form/validation.ts'
+import { checkLogin, toAddress, type AddressValues } from '../addresses/addressValues.ts'
 
-export interface DomainRow {
+export interface DomainRow extends AddressValues {
   /** The service's name in the file. */
   readonly service: string
-  /** The domains, with commas or spaces between them. */
-  readonly text: string
   /** Empty for the port from the project's files. */
   readonly port: number | string
 }
@@ -18,21 +17,19 @@ export interface DomainValues {
 
 export const TYPING_DELAY_MS = 600
 
-export const splitDomains = (text: string): string[] =>
-  text
-    .toLowerCase()
-    .split(/[\s,]+/)
-    .filter(Boolean)
-
-/** @param routed the services that have a domain now, and lose it unless a row has one */
+/** @param routed by service, the current address. The service loses it unless a row has one. */
 export function toDomainOptions(
   { rows, email }: DomainValues,
-  routed: readonly string[] = [],
+  routed: readonly DomainRow[] = [],
 ): Validated<DomainOptions> {
-  const domains = Object.fromEntries(
-    [...routed.map((service) => ({ service, text: '', port: '' })), ...rows].map(
-      ({ service, text, port }) => [service, { domains: splitDomains(text), port: port || undefined }],
+  const domains = Object.fromEntries<object>([
+    ...routed.map(({ service }) => [service, { domains: [] }] as const),
+    ...rows.map((row) => [row.service, { ...toAddress(row), port: row.port || undefined }] as const),
+  ])
+  const checks = rows.flatMap((row) =>
+    Object.entries(checkLogin(row, routed.find(({ service }) => service === row.service)?.user)).map(
+      ([field, message]) => [`domains.${row.service}.${field}`, message] as const,
     ),
   )
-  return validate(domainOptions, { domains, email: email.trim() || undefined })
+  return validate(domainOptions, { domains, email: email.trim() || undefined }, Object.fromEntries(checks))
 }

@@ -116,7 +116,7 @@ function AddressCard({
   const action = revision && (
     <DisabledReason reason={blocked}>
       <Button size="xs" variant="default" onClick={() => edit(revision)}>
-        {services.some(({ labels }) => DOMAINS_LABEL in labels) ? 'Edit domain…' : 'Add domain…'}
+        {services.some(({ labels }) => DOMAINS_LABEL in labels) ? 'Edit address…' : 'Add domain…'}
       </Button>
     </DisabledReason>
   )

@@ -19,13 +19,14 @@ const REGISTRIES = { label: 'Add registry credentials', to: address.settings }
 
 /** `where` names the control, for a page that cannot set the option itself. */
 const OPTIONS: Record<FixOption, { readonly label: string } & ({ to: string } | { where: string })> = {
+  addressPassword: { label: 'Enter a password…', where: 'Enter it under “Address” on the project’s page.' },
   adopt: { label: 'Plan the replacement', where: 'To replace them, plan again.' },
   buildCredentials: REGISTRIES,
   buildNode: {
     label: 'Change the build node',
     where: 'To choose another node, change the setting “Build node”.',
   },
-  domain: { label: 'Edit domain…', where: 'The domains are under “Address” on the project’s page.' },
+  domain: { label: 'Edit address…', where: 'The domains are under “Address” on the project’s page.' },
   email: { label: 'Enter an email…', where: 'Enter it under “Address” on the project’s page.' },
   hostKey: { label: 'Edit connection…', where: 'Enter it in the connection settings.' },
   keepEnv: { label: 'Keep the deployed variables', where: 'Or select “Keep the deployed variables”.' },

@@ -33,7 +33,13 @@ const proxy = {
   constraints: {},
   retries: 'unanswered',
 } as const
-const address = { domains: ['shop.example'], path: '', user: 'mia', headers: { 'X-Frame-Options': 'DENY' } }
+const address = {
+  domains: ['shop.example'],
+  path: '',
+  user: 'mia',
+  headers: { 'X-Frame-Options': 'DENY' },
+  redirect: false,
+}
 const route = routeLabels('shop', { address, login: 'mia:$2b$10$x', port: 3000 }, proxy)
 const liveSpec = rawSpec.parse({
   Name: 'shop',

@@ -2,7 +2,7 @@
 import { toBuildFields } from '../autoDeploy/deployLatestCommit.ts'
 import { deployApp as deployAppAction } from '../../../../shared/actions/apps.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
+import { noAddress, readAppAddress } from '../../../../shared/apps/appAddress.ts'
 import {
   isSameOrigin,
   readPreviewMark,
@@ -21,7 +21,6 @@ import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
-import { noAddress } from '../../../core/proxy/traefikLabels.ts'
 import { deployApp } from '../deploy/deployApp.ts'
 import { resolveAppResources } from '../deploy/resolveAppResources.ts'
 import type { AppTools } from '../appTools.ts'

@@ -25,7 +25,7 @@ import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import type { StackActionTools } from '../plan/stackActionTools.ts'
 import { hostname } from 'node:os'
 import type { Caller } from '../../../../shared/contract/index.ts'
-import { revertDomains } from '../domains/revertDomains.ts'
+import { haveOtherAddresses } from '../domains/changeAddresses.ts'
 import { isDeployStuck } from '../revisions/isDeployStuck.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 
@@ -164,12 +164,12 @@ export async function recordDeploy(
     if (!hasChanges) return null
     if (isNew) return { kind: 'stack.remove', stack, volumes: [] }
     if (previousRevision === null) return null
-    const domains = revertDomains(previousRevision.document.source, source)
+    const restoresAddresses = haveOtherAddresses(stack, previousRevision.document.source, source)
     return {
       kind: 'stack.restore',
       stack,
       revision: previousRevision.revision.id,
-      ...(domains && { domains }),
+      ...(restoresAddresses && { restoresAddresses }),
     }
   }
 }

@@ -47,7 +47,7 @@ export async function rollBackStack(
 
 export const planRestore = (
   engine: Engine,
-  { stack, revision, domains }: RestoreAction,
+  { stack, revision, domains, restoresAddresses }: RestoreAction,
   tools: StackActionTools,
   state: ClusterState,
   signal: AbortSignal,
@@ -59,6 +59,7 @@ export const planRestore = (
       stack,
       revision,
       domains,
+      restoresAddresses,
       unreviewed: tools.caller.ruleId !== undefined,
       mayReadFolder: tools.caller.ruleId === undefined && mayReadFolder(tools.caller),
     },

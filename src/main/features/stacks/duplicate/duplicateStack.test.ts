@@ -207,6 +207,7 @@ test.each([false, true])('leaves out a project’s domain (other cluster: %s)', 
     'traefik.enable': 'true',
     'traefik.swarm.network': 'traefik',
     'traefik.http.routers.shop_web.rule': 'Host(`shop.test`)',
+    'traefik.http.routers.shop_web.priority': '50',
   }
   const routes = { web: { domains: ['shop.test'], port: 80, network: 'traefik', labels } }
   const { spec, notes } = duplicate({}, { 'x-swarmdeck': { origin: 'folder', routes } }, isOther)

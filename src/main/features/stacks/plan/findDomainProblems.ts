@@ -1,9 +1,15 @@
 // Checks the routes of a project's services, and describes the ones that change.
-import type { ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
+import { listAddresses } from '../../../../shared/apps/appAddress.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { proxyNetwork, takesWebPort } from '../../../../shared/network/proxyService.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { applyRoutes } from '../../../core/compose/projectRoutes.ts'
+import {
+  describeAccess,
+  toRoutes,
+  type ProjectAddress,
+  type ProjectAddresses,
+} from '../domains/changeAddresses.ts'
 import type { Planning } from './planningPhases.ts'
 
 export const domainFinding = (
@@ -21,10 +27,10 @@ export const domainFinding = (
 
 export function findDomainProblems(
   { file }: Planning,
-  routes: ProjectRoutes,
-  stored: ProjectRoutes,
+  addresses: ProjectAddresses,
+  stored: ProjectAddresses,
 ): PlanFinding[] {
-  const ownProxy = applyRoutes(file, routes).services.find(({ ports }) =>
+  const ownProxy = applyRoutes(file, toRoutes(addresses)).services.find(({ ports }) =>
     ports?.some(({ published, protocol }) => protocol !== 'udp' && takesWebPort(published)),
   )
   if (ownProxy !== undefined)
@@ -36,10 +42,10 @@ export function findDomainProblems(
       ),
     ]
   return file.services.flatMap(({ name, ports = [], deploy, networks }) => {
-    const route = Object.hasOwn(routes, name) ? routes[name] : undefined
+    const route = addresses.get(name)
     if (route === undefined) return []
-    const { domains, port } = route
-    const added = domains.filter((each) => !stored[name]?.domains.includes(each))
+    const { port } = route
+    const before = stored.get(name)
     const refuse = (message: string, hint: string) => domainFinding('error', message, hint)
     if (Object.keys(deploy?.labels ?? {}).some((key) => /^traefik\.http\.(routers|services)\./i.test(key)))
       return refuse(`${name} has its own Traefik labels.`, 'Set the domain in those labels, or remove them.')
@@ -50,10 +56,10 @@ export function findDomainProblems(
         `The port of ${name} is unknown.`,
         `Add “expose” to ${name}, with the port that it listens on.`,
       )
-    if (added.length === 0 && stored[name]?.port === port) return []
+    if (describeAccess(before) === describeAccess(route) && before?.port === port) return []
     const closed = ports.filter((each) => each.target === port && each.protocol !== 'udp')
-    const closes = closed.length > 0 && stored[name]?.port !== port
-    const message = `Traefik will route ${formatList(domains)} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.`
+    const closes = closed.length > 0 && before?.port !== port
+    const message = `Traefik will route ${formatList(listAddresses(route))} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.${describeOptions(route)}`
     const isForeign = route.network !== '' && route.network !== proxyNetwork.name
     const taken = ports.filter(
       (each) => each.target !== port && each.protocol !== 'udp' && takesWebPort(each.published),
@@ -64,7 +70,8 @@ export function findDomainProblems(
         message,
         isForeign ? `${name} will be on Traefik’s network ${route.network}.` : '',
       ),
-      ...(stored[name] ? [] : taken).map(({ published }) =>
+      ...warnAboutLostPassword(route, stored),
+      ...(before ? [] : taken).map(({ published }) =>
         domainFinding(
           'warning',
           `${name} will no longer publish port ${published}, because Traefik needs it.`,
@@ -73,4 +80,25 @@ export function findDomainProblems(
       ),
     ]
   })
+}
+
+const describeOptions = ({ domains, redirect, user, headers }: ProjectAddress): string =>
+  [
+    redirect && ` The other domains redirect to ${domains[0]}.`,
+    user && ` Visitors must sign in as ${user}.`,
+    Object.keys(headers).length > 0 && ` Responses get ${formatList(Object.keys(headers))}.`,
+  ]
+    .filter(Boolean)
+    .join('')
+
+/** A password belongs to its service, so it does not follow a domain or path that another service takes. */
+function warnAboutLostPassword(address: ProjectAddress, stored: ProjectAddresses): PlanFinding[] {
+  const opened = address.domains.filter((domain) => {
+    const [previous] = [...stored.values()]
+      .filter(({ domains, path }) => domains.includes(domain) && (address.path || '/').startsWith(path))
+      .toSorted((a, b) => b.path.length - a.path.length)
+    return address.login === '' && Boolean(previous?.login)
+  })
+  const names = formatList(listAddresses({ ...address, domains: opened }))
+  return opened.length > 0 ? [domainFinding('warning', `${names} will no longer ask for a password.`)] : []
 }

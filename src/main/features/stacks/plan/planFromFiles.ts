@@ -114,7 +114,8 @@ export async function planSource(
   const result: PendingPlan = {
     ...planned,
     // Changing the domains of the live revision is not a rollback.
-    rollbackTarget: request.domains ? undefined : request.rollbackTarget?.revision,
+    rollbackTarget:
+      request.domains || request.restoresAddresses ? undefined : request.rollbackTarget?.revision,
     plan: {
       ...plan,
       ...(source.code && { code: source.code }),

@@ -13,6 +13,7 @@ import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.t
 import type { PlanContext, PlanRequest } from './planningPhases.ts'
 
 export interface PlanRevisionOptions extends DomainOptions {
+  readonly restoresAddresses?: boolean | undefined
   readonly connectionId: string
   readonly stack: string
   /** The revision's ID. */
@@ -75,6 +76,7 @@ export async function planRevision(
     unreviewed,
     isAutomatic,
     domains,
+    restoresAddresses,
     email,
     fileChoices,
     connection,
@@ -116,6 +118,7 @@ export async function planRevision(
         rollbackTarget: targetRevision,
         skipsFiles: isAutomatic,
         domains,
+        restoresAddresses,
         email,
         fileChoices,
         connection,

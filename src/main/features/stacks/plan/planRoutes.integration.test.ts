@@ -13,7 +13,8 @@ vi.setConfig({ testTimeout: 90_000 })
 type User = Awaited<ReturnType<Awaited<ReturnType<typeof startSharedSwarm>>['connect']>>
 const compose = (port: number, more = '') =>
   `services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:${port}"]\n    deploy: { replicas: 0 }\n${more}`
-const withDomain = { domains: { web: { domains: ['shop.test'] } }, email: 'ops@shop.test' }
+const address = { domains: ['shop.test'], path: '/shop', user: 'mia', headers: { A: '$b' } }
+const withDomain = { domains: { web: { ...address, password: 'pa$$word' } }, email: 'ops@shop.test' }
 
 async function plan(
   { app: { handlers, context }, connectionId }: User,
@@ -35,7 +36,7 @@ async function readWebRoute({ app: { handlers, context }, connectionId }: User) 
   return readRoute('shop_web', members[0]?.labels ?? {})
 }
 
-test('a new commit keeps the domain, also after a force push', async () => {
+test('a new commit keeps the address, also after a force push', async () => {
   const ada = await (await startSharedSwarm()).connect('ada')
   const repository = new TestRepository()
   onTestFinished(() => repository.remove())
@@ -62,16 +63,18 @@ test('a new commit keeps the domain, also after a force push', async () => {
     repository.commit('Move', { 'compose.yaml': compose(port) })
     if (port === 82) repository.squash('Rewrite')
     expect(await ada.run({ kind: 'stack.deployNewest', stack: 'shop' })).toMatchObject({ state: 'converged' })
-    expect(await readWebRoute(ada)).toEqual({ domains: ['shop.test'], port })
+    expect(await readWebRoute(ada)).toMatchObject({ ...address, port })
   }
 })
 
 test.each([
   ['a new name', { web: { domains: ['memo.test'] } }],
   ['a new port', { web: { domains: ['shop.test'], port: 81 } }],
+  ['a new password', { web: { password: 'other' } }],
+  ['a removed password', { web: { user: '' } }],
   ['a removal', { web: { domains: [] } }],
 ])(
-  'the undo of %s brings the domain back, and the undo of the first domain removes it',
+  'the undo of %s brings the address back, and the undo of the first domain removes it',
   async (_, domains) => {
     const ada = await (await startSharedSwarm()).connect('ada')
     const files = stackSource.parse({
@@ -80,15 +83,18 @@ test.each([
     })
     await ada.run(await plan(ada, files, {}))
     const first = await ada.run(await plan(ada, files, withDomain))
+    const route = await readWebRoute(ada)
     const change = await ada.run(await plan(ada, files, { domains }))
+    expect(await readWebRoute(ada)).not.toEqual(route)
+    expect(JSON.stringify(change)).not.toContain('$2b$')
     expect(await ada.run(change.undo)).toMatchObject({ state: 'converged' })
-    expect(await readWebRoute(ada)).toEqual({ domains: ['shop.test'], port: 80 })
+    expect(await readWebRoute(ada)).toEqual(route)
     await ada.run(first.undo)
     expect(await readWebRoute(ada)).toBeNull()
   },
 )
 
-test('another installation keeps the domain of a revision whose files it cannot read', async () => {
+test('another installation keeps the address of a revision whose files it cannot read', async () => {
   const { connect } = await startSharedSwarm()
   const configs = ['a', 'b'].map((path) => ({ path, text: randomBytes(600_000).toString('base64') }))
   const toSource = (text: string, others: typeof configs = []) =>
@@ -97,8 +103,9 @@ test('another installation keeps the domain of a revision whose files it cannot 
   await ada.run(
     await plan(ada, toSource(compose(80, 'configs: {a: {file: a}, b: {file: b}}'), configs), withDomain),
   )
+  const route = await readWebRoute(ada)
   const bob = await connect('bob')
   expect(await bob.revisions()).toMatchObject([{ filesUnavailable: true }])
   expect(await bob.run(await plan(bob, toSource(compose(81)), {}))).toMatchObject({ state: 'converged' })
-  expect(await readWebRoute(bob)).toEqual({ domains: ['shop.test'], port: 81 })
+  expect(await readWebRoute(bob)).toEqual({ ...route, port: 81 })
 })

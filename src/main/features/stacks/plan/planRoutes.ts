@@ -1,6 +1,6 @@
 // Gives a project's services their routes through Traefik. Each plan takes the domains from the stack's last revision
 // and not from its files, so that a rollback, a new commit and another clone all keep them.
-import { getProxyNetwork, portKey } from '../../../../shared/apps/appAddress.ts'
+import { getProxyNetwork, listAddresses, portKey } from '../../../../shared/apps/appAddress.ts'
 import { optionFix } from '../../../../shared/fix.ts'
 import { readProjectRecord, type ProjectRoutes } from '../../../../shared/compose/projectRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
@@ -12,15 +12,17 @@ import {
   toRouterName,
 } from '../../../../shared/compose/projectDomains.ts'
 import { takesWebPort } from '../../../../shared/network/proxyService.ts'
+import { hides, listRankedRoutes, type RankedRoute } from '../../../../shared/network/routePriority.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ComposeService } from '../../../core/compose/composeFile.ts'
 import { scopedName } from '../../../core/compose/convert/conversionContext.ts'
 import { findProxy } from '../../../core/proxy/findProxy.ts'
-import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/traefikLabels.ts'
+import { routeLabels, type Proxy, type Route } from '../../../core/proxy/traefikLabels.ts'
 import { readExposedPorts } from '../../portForwarding/index.ts'
 import type { Planning } from './planningPhases.ts'
 import { domainFinding, findDomainProblems } from './findDomainProblems.ts'
+import { changeAddresses, describeAccess, toAddresses, toRoutes } from '../domains/changeAddresses.ts'
 import { getPlannedProxy, type ProxySetup } from '../domains/proxySetupStep.ts'
 import { checkProxySetup } from '../domains/setUpProxy.ts'
 
@@ -32,16 +34,14 @@ export interface PlannedRoutes {
   readonly repeatedDomains?: readonly string[]
 }
 
-const NO_ROUTE: ProjectRoutes[string] = { domains: [], port: 0, isPortFixed: false, network: '', labels: {} }
-
 /** @param planning its file has no routes */
 export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
   const { request, file } = planning
   const { stack, domains: changes = {} } = request
   const record = readProjectRecord(request.source)
+  const hasService = (key: string): boolean => file.services.some(({ name }) => name === key)
   for (const key of Object.keys(changes)) {
-    const isKnown = file.services.some(({ name }) => name === key) || changes[key]?.domains.length === 0
-    if (record === null || !isKnown)
+    if (record === null || !(hasService(key) || changes[key]?.domains?.length === 0))
       throw new AppError(
         'input.invalid',
         record === null ? `${stack} is not a Compose project.` : `The project has no service ${key}.`,
@@ -49,55 +49,80 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
       )
   }
   if (record === null) return { routes: {}, findings: [] }
-  const stored = readStoredRoutes(planning) ?? record.routes
-  const routes = mergeChanges(stored, planning)
-  const services = file.services.filter(({ name }) => Object.hasOwn(routes, name))
-  const findings = Object.entries(routes).flatMap(([key, { domains }]): PlanFinding | [] =>
-    services.some(({ name }) => name === key)
+  const stored = toAddresses(stack, readStoredRoutes(planning) ?? record.routes)
+  const base = request.restoresAddresses ? toAddresses(stack, record.routes) : stored
+  const addresses = new Map(await changeAddresses(base, changes))
+  const findings = [...addresses].flatMap(([key, address]): PlanFinding | [] =>
+    hasService(key)
       ? []
       : {
           ...domainFinding(
             'warning',
-            `${formatList(domains)} will not work, because these files have no service ${key}.`,
+            `${formatList(listAddresses(address))} will not work, because these files have no service ${key}.`,
             'Give the domain to another service, or remove it.',
           ),
           fixes: [optionFix('domain')],
         },
   )
   for (const service of file.services) {
-    const { domains = [], port = 0 } = Object.hasOwn(routes, service.name) ? {} : (stored[service.name] ?? {})
-    const reopened = listTargets(service).includes(port)
-      ? `, and its port ${port} will be published again`
+    const lost = addresses.has(service.name) ? undefined : stored.get(service.name)
+    if (lost === undefined) continue
+    const reopened = listTargets(service).includes(lost.port)
+      ? `, and its port ${lost.port} will be published again${lost.login && ', without a password'}`
       : ''
-    if (domains.length > 0)
-      findings.push(domainFinding('note', `${service.name} will lose ${formatList(domains)}${reopened}.`))
+    const message = `${service.name} will lose ${formatList(listAddresses(lost))}${reopened}.`
+    findings.push(domainFinding(reopened && lost.login ? 'warning' : 'note', message))
   }
-  if (services.length === 0) return { routes, findings }
+  // A priority depends on the routes with shorter paths.
+  const routed = file.services
+    .flatMap((service) => {
+      const address = addresses.get(service.name)
+      return address ? { service, address } : []
+    })
+    .toSorted((a, b) => a.address.path.length - b.address.path.length)
+  if (routed.length === 0) return { routes: toRoutes(addresses), findings }
 
-  const hasNewDomain = services.some(({ name }) =>
-    routes[name]?.domains.some((each) => !stored[name]?.domains.includes(each)),
-  )
-  const currentNetwork = Object.values(stored).find(({ network }) => network !== '')?.network ?? null
-  const { proxy, settings, problem } = await chooseProxy(planning, hasNewDomain, currentNetwork)
-  for (const service of services) {
-    const route = routes[service.name]
-    if (route === undefined) continue
+  const needsLabels = routed.some(({ service, address }) => {
+    const before = stored.get(service.name)
+    // Without Traefik, a service can still give up some of its domains.
+    const domains = before?.domains.filter((each) => address.domains.includes(each)) ?? []
+    return !before || describeAccess({ ...before, domains }) !== describeAccess(address)
+  })
+  const currentNetwork = [...stored.values()].find(({ network }) => network !== '')?.network ?? null
+  const { proxy, settings, problem } = await chooseProxy(planning, needsLabels, currentNetwork)
+  const shorterRoutes: RankedRoute[] = routed.some(({ address }) => address.path !== '')
+    ? planning.live.services.flatMap(({ name, spec: { Labels } }) =>
+        file.services.some((each) => scopedName(stack, each.name) === name)
+          ? []
+          : listRankedRoutes(Labels ?? {}),
+      )
+    : []
+  const newDomains: string[] = []
+  for (const { service, address } of routed) {
     const known = [...listTargets(service), ...(record.listensOn[service.name] ?? [])]
     const port =
-      route.isPortFixed || (route.port > 0 && (known.length === 0 || known.includes(route.port)))
-        ? route.port
+      address.isPortFixed || (address.port > 0 && (known.length === 0 || known.includes(address.port)))
+        ? address.port
         : (pickHttpPort(known) ?? (await readImagePort(planning, service)) ?? 0)
     const router = toRouterName(scopedName(stack, service.name))
-    const address = { ...noAddress, domains: route.domains }
-    const labels = proxy ? routeLabels(router, { address, login: '', port }, proxy) : route.labels
-    routes[service.name] = {
-      ...route,
+    const route = { address, login: address.login, port }
+    const labels = proxy ? rankedLabels(router, route, proxy, shorterRoutes) : address.labels
+    shorterRoutes.push(...listRankedRoutes(labels))
+    addresses.set(service.name, {
+      ...address,
       port,
-      network: proxy?.network ?? route.network,
-      labels: { ...labels, [portKey(router)]: String(port), [DOMAINS_LABEL]: route.domains.join() },
-    }
+      network: proxy?.network ?? address.network,
+      labels: { ...labels, [portKey(router)]: String(port), [DOMAINS_LABEL]: address.domains.join() },
+    })
+    // Read the existing route from the service, because the last deploy may have failed.
+    const running = readRunningRoute(planning, service.name)
+    const isKept = !settings && running?.port === port && running.login === address.login
+    newDomains.push(
+      ...listAddresses(address).filter((each) => !isKept || !listAddresses(running).includes(each)),
+    )
   }
-  const problems = findDomainProblems(planning, routes, stored)
+  const routes = toRoutes(addresses)
+  const problems = findDomainProblems(planning, addresses, stored)
   // A project with its own proxy needs no advice about Traefik.
   if (problem && !problems.some(({ severity }) => severity === 'error')) problems.push(problem)
   const after = planning.live.services.filter(
@@ -108,16 +133,18 @@ export async function planRoutes(planning: Planning): Promise<PlannedRoutes> {
   const setup = settings && { settings, after: after.map(({ name }) => name) }
   if (setup && !problems.some(({ severity }) => severity === 'error'))
     problems.push(await checkSetup(planning, setup))
-  // Read the existing routes from the services, because the last deploy may have failed.
-  const newDomains = services.flatMap(({ name: key }) => {
-    const { domains = [], port } = routes[key] ?? {}
-    const running = readRunningRoute(planning, key)
-    return domains.filter((each) => setup || running?.port !== port || !running?.domains.includes(each))
-  })
-  const repeatedDomains = Object.values(changes).flatMap(({ domains }) =>
-    domains.filter((each) => !newDomains.includes(each)),
-  )
+  const repeatedDomains = routed
+    .flatMap(({ service, address }) => (Object.hasOwn(changes, service.name) ? listAddresses(address) : []))
+    .filter((each) => !newDomains.includes(each))
   return { routes, findings: [...findings, ...problems], setup, newDomains, repeatedDomains }
+}
+
+/** Adds a priority only if one of `others` would get the route's requests. */
+function rankedLabels(router: string, route: Route, proxy: Proxy, others: readonly RankedRoute[]) {
+  const own = listRankedRoutes(routeLabels(router, route, proxy))
+  const higher = others.filter((outer) => own.some((inner) => hides(outer, inner)))
+  const priority = higher.length > 0 ? Math.max(...higher.map((each) => each.priority)) + 1 : undefined
+  return routeLabels(router, { ...route, priority }, proxy)
 }
 
 /** Returns undefined if the stack has never been a project on this swarm. */
@@ -130,51 +157,35 @@ function readStoredRoutes(planning: Planning): ProjectRoutes | undefined {
   return Object.fromEntries(
     planning.file.services.flatMap(({ name }) => {
       const running = readRunningRoute(planning, name)
-      return running ? [[name, { ...NO_ROUTE, ...running }]] : []
+      return running ? [[name, running]] : []
     }),
   )
 }
 
 function readRunningRoute({ live, request }: Planning, key: string) {
   const name = scopedName(request.stack, key)
-  const labels = live.services.find((each) => each.name === name)?.spec.Labels ?? {}
-  const route = readRoute(name, labels)
-  return route && { ...route, network: getProxyNetwork(labels) ?? '' }
-}
-
-/** Assigning a domain to one service removes it from the others. */
-function mergeChanges(
-  stored: ProjectRoutes,
-  { request: { domains: changes = {} } }: Planning,
-): ProjectRoutes {
-  const taken = Object.values(changes).flatMap(({ domains }) => domains)
-  const routes = Object.keys({ ...stored, ...changes }).map((key) => {
-    const route = stored[key] ?? NO_ROUTE
-    const { domains = route.domains.filter((each) => !taken.includes(each)), port } = changes[key] ?? {}
-    return [
-      key,
-      { ...route, domains: Array.from(new Set(domains)), ...(port && { port, isPortFixed: true }) },
-    ] as const
-  })
-  return Object.fromEntries(routes.filter(([, { domains }]) => domains.length > 0))
+  const all = live.services.find((each) => each.name === name)?.spec.Labels ?? {}
+  const labels = Object.fromEntries(Object.entries(all).filter(([label]) => label.startsWith('traefik.')))
+  const route = readRoute(name, all)
+  return route && { ...route, isPortFixed: false, network: getProxyNetwork(all) ?? '', labels }
 }
 
 /** If Traefik cannot be read, existing domains keep their labels, so that other changes can still be deployed. */
 async function chooseProxy(
   { engine, state, request, nodeHost, signal }: Planning,
-  hasNewDomain: boolean,
+  needsLabels: boolean,
   currentNetwork: string | null,
 ): Promise<{ proxy: Proxy | null; settings?: ProxySettings; problem?: PlanFinding }> {
   const found = await findProxy(engine, state, { nodeHost }, signal, currentNetwork).catch(
     (error: unknown) => {
-      if (hasNewDomain || signal.aborted) throw error
+      if (needsLabels || signal.aborted) throw error
     },
   )
   if (found !== null) return { proxy: found ?? null }
   const { email } = request
   if (email === undefined) {
     const problem = domainFinding(
-      hasNewDomain ? 'error' : 'warning',
+      needsLabels ? 'error' : 'warning',
       'A domain needs the Traefik reverse proxy, which this swarm does not run.',
       'Its setup needs an email address for Let’s Encrypt.',
     )

@@ -64,6 +64,8 @@ export interface PlanRequest extends DomainOptions {
    * does not warn about outdated files.
    */
   readonly rollbackTarget?: StoredRevision
+  /** See the action `stack.restore`. */
+  readonly restoresAddresses?: boolean | undefined
   /** True for automatic deploys, which skip unchanged services. */
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined

@@ -1,7 +1,8 @@
 // Turns a template and form values into stack files. Services with volumes get a placement constraint for
 // the chosen node. The app's website is exposed on a domain or a published port.
 import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
-import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/traefikLabels.ts'
+import { noAddress } from '../../../../shared/apps/appAddress.ts'
+import { routeLabels, type Proxy } from '../../../core/proxy/traefikLabels.ts'
 import { routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'

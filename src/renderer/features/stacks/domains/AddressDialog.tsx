@@ -10,6 +10,7 @@ import { ClusterContext, useLiveCluster } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
+import { toAddressValues } from '../../addresses/addressValues.ts'
 import { nameInFile } from '../plan/planLabels.ts'
 import { listSites } from './AddressPanel.tsx'
 import { DomainFields } from './DomainFields.tsx'
@@ -35,8 +36,8 @@ function AddressForm({ connectionId, stack, services, revision, onClose }: Addre
     services.filter(({ labels }) => !(RUN_ONCE_LABEL in labels) && !isRelay({ Labels: labels })),
   ).map((name) => nameInFile(stack, name))
   const routed = services.flatMap(({ name, labels }) => {
-    const text = readRoute(name, labels)?.domains.join(', ')
-    return text === undefined ? [] : { service: nameInFile(stack, name), text, port: '' }
+    const route = readRoute(name, labels)
+    return route === null ? [] : { ...toAddressValues(route), service: nameInFile(stack, name), port: '' }
   })
   const [initial] = useState<DomainValues>({
     rows: routed.length > 0 ? routed : [{ service: names[0] ?? '', text: '', port: '' }],
@@ -44,10 +45,7 @@ function AddressForm({ connectionId, stack, services, revision, onClose }: Addre
   })
   const [values, setValues] = useState(initial)
   const [settled] = useDebouncedValue(values, TYPING_DELAY_MS)
-  const { data: options, errors = {} } = toDomainOptions(
-    settled,
-    routed.map(({ service }) => service),
-  )
+  const { data: options, errors = {} } = toDomainOptions(settled, routed)
   const isReady = options !== undefined && JSON.stringify(settled) !== JSON.stringify(initial)
   const plan = useQuery({
     queryKey: ['domain plan', connectionId, revision, options],
@@ -71,6 +69,7 @@ function AddressForm({ connectionId, stack, services, revision, onClose }: Addre
       <DomainFields
         services={names}
         values={values}
+        saved={routed}
         errors={settled === values ? errors : {}}
         onChange={setValues}
       />

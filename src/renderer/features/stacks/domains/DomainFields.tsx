@@ -1,21 +1,24 @@
-// The fields that give a project's services their domains.
-import { Button, Group, NumberInput, Select, Stack, TextInput } from '@mantine/core'
+// The fields that give a project's services their addresses.
+import { Button, Divider, Group, NumberInput, Select, Stack, TextInput } from '@mantine/core'
 import { isTraefik, readProxySettings } from '../../../../shared/network/proxyService.ts'
 import { useCluster } from '../../../api/clusterHooks.ts'
-import { monoText } from '../../../ui/form/inputProps.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
+import { AddressFields } from '../../addresses/AddressFields.tsx'
+import { splitDomains } from '../../addresses/addressValues.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
-import { splitDomains, type DomainRow, type DomainValues } from '../../stackDrafts/domainValues.ts'
+import type { DomainRow, DomainValues } from '../../stackDrafts/domainValues.ts'
 
 interface DomainFieldsProps {
   /** The services' names in the file. */
   readonly services: readonly string[]
   readonly values: DomainValues
+  /** The addresses that the services have now. */
+  readonly saved?: readonly DomainRow[]
   readonly errors: FieldErrors
   readonly onChange: (values: DomainValues) => void
 }
 
-export function DomainFields({ services, values, errors, onChange }: DomainFieldsProps) {
+export function DomainFields({ services, values, saved = [], errors, onChange }: DomainFieldsProps) {
   const cluster = useCluster()
   const traefik = cluster.services.find(({ image }) => isTraefik(image))
   const manager = cluster.nodes.find(({ id }) => id === cluster.info?.nodeId)?.hostname
@@ -29,42 +32,43 @@ export function DomainFields({ services, values, errors, onChange }: DomainField
       {rows.map((row, index) => {
         const change = (changes: Partial<DomainRow>) => setRows(rows.with(index, { ...row, ...changes }))
         return (
-          <Stack key={index} gap={6} role="group" aria-label={`Address of ${row.service}`}>
-            <Group gap="xs" align="flex-start" wrap="nowrap">
-              <TextInput
-                {...monoText}
-                label="Domain"
-                placeholder="shop.example.com"
-                value={row.text}
-                onChange={(event) => change({ text: event.currentTarget.value })}
-                error={errors[`domains.${row.service}.domains`]}
-                flex={1}
-                data-autofocus={index === 0 || undefined}
-              />
-              <Select
-                label="Service"
-                data={[row.service, ...unused]}
-                value={row.service}
-                onChange={(service) => change({ service: service ?? row.service, port: '' })}
-                allowDeselect={false}
-                w={130}
-              />
-              <NumberInput
-                label="Port"
-                placeholder="auto"
-                value={row.port}
-                onChange={(port) => change({ port })}
-                min={1}
-                max={65_535}
-                allowDecimal={false}
-                hideControls
-                w={70}
-              />
-            </Group>
-            {[...new Set(splitDomains(row.text))].map((domain, position) => (
-              <DnsStatus key={position} domain={domain} entry={entry} />
-            ))}
-          </Stack>
+          <div key={index} role="group" aria-label={`Address of ${row.service}`}>
+            {index > 0 && <Divider mb="sm" />}
+            <AddressFields
+              values={row}
+              onChange={change}
+              getError={(field) => errors[`domains.${row.service}.${field}`]}
+              savedUser={saved.find(({ service }) => service === row.service)?.user}
+              hasFocus={index === 0}
+              target={
+                <Group gap="xs" align="flex-start" wrap="nowrap">
+                  <Select
+                    label="Service"
+                    data={[row.service, ...unused]}
+                    value={row.service}
+                    onChange={(service) => change({ service: service ?? row.service, port: '' })}
+                    allowDeselect={false}
+                    w={130}
+                  />
+                  <NumberInput
+                    label="Port"
+                    placeholder="auto"
+                    value={row.port}
+                    onChange={(port) => change({ port })}
+                    min={1}
+                    max={65_535}
+                    allowDecimal={false}
+                    hideControls
+                    w={70}
+                  />
+                </Group>
+              }
+            >
+              {splitDomains(row.text).map((domain, position) => (
+                <DnsStatus key={position} domain={domain} entry={entry} />
+              ))}
+            </AddressFields>
+          </div>
         )
       })}
       {hasDomain && traefik === undefined && (
