@@ -40,7 +40,10 @@ function AddressForm({ connectionId, stack, services, revision, onClose }: Addre
     return route === null ? [] : { ...toAddressValues(route), service: nameInFile(stack, name), port: '' }
   })
   const [initial] = useState<DomainValues>({
-    rows: routed.length > 0 ? routed : [{ service: names[0] ?? '', text: '', port: '' }],
+    rows:
+      routed.length > 0
+        ? routed.toSorted((a, b) => (a.path ?? '').localeCompare(b.path ?? ''))
+        : [{ service: names[0] ?? '', text: '', port: '' }],
     email: '',
   })
   const [values, setValues] = useState(initial)

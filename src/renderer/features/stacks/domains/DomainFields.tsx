@@ -31,6 +31,8 @@ export function DomainFields({ services, values, saved = [], errors, onChange }:
     <Stack gap="sm">
       {rows.map((row, index) => {
         const change = (changes: Partial<DomainRow>) => setRows(rows.with(index, { ...row, ...changes }))
+        const known = [...saved, ...rows.slice(0, index)].flatMap(({ text }) => splitDomains(text))
+        const newDomains = splitDomains(row.text).filter((domain) => !known.includes(domain))
         return (
           <div key={index} role="group" aria-label={`Address of ${row.service}`}>
             {index > 0 && <Divider mb="sm" />}
@@ -64,7 +66,7 @@ export function DomainFields({ services, values, saved = [], errors, onChange }:
                 </Group>
               }
             >
-              {splitDomains(row.text).map((domain, position) => (
+              {newDomains.map((domain, position) => (
                 <DnsStatus key={position} domain={domain} entry={entry} />
               ))}
             </AddressFields>
