@@ -83,6 +83,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'apps', path: 'apps' },
   { name: 'app', path: 'apps/shop_web', narrow: true },
   { name: 'new-app', path: 'apps/+new' },
+  { name: 'sites', path: 'sites', act: openOutages, narrow: true },
   { name: 'storage', path: 'storage' },
   { name: 'volume', path: 'storage/shop_uploads' },
   { name: 'new-volume', path: 'storage/+new', narrow: true },
@@ -121,6 +122,14 @@ const screenshots: readonly Screenshot[] = [
 /** Takes all screenshots, or only the named one. Continues after a failure and returns the failure messages. */
 export const captureDemo = (session: DesktopSession, camera: Camera, only?: string): Promise<string[]> =>
   withWindow(session, async (open) => await captureAll(await open('/'), camera, only), ['--demo'])
+
+async function openOutages(page: Page): Promise<void> {
+  await page
+    .getByRole('row', { name: /shop\.example\.test/ })
+    .getByText('Up', { exact: true })
+    .click()
+  await page.getByText('Responds with 500').waitFor()
+}
 
 async function captureAll(page: Page, camera: Camera, only: string | undefined): Promise<string[]> {
   const failed: string[] = []

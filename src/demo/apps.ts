@@ -10,10 +10,10 @@ import type {
 } from '../shared/model/apps/app.ts'
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
+import { getDemoCertificate } from './sites.ts'
 import type { Service } from '../shared/model/swarm/service.ts'
 import { SIMULATED_BUILD } from '../shared/swarm/demoNode.ts'
 import { pause } from '../shared/util/pause.ts'
-import { DAY_MS } from '../shared/util/unitSizes.ts'
 
 /** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
@@ -113,15 +113,13 @@ interface DemoSite {
 /** The demo's domains do not exist, so each response is derived from the simulated tasks. */
 export function probeDemoSite({ url, service, proxy }: DemoSite, address: string) {
   if (proxy?.running === 0) return { kind: 'refused', address } as const
-  const validTo = new Date(Date.now() + 61.5 * DAY_MS)
-  const certificate = { trusted: true, subject: '', issuer: 'Let’s Encrypt', validTo, fingerprint: '' }
   return {
     kind: 'answer',
     address,
     code: service.running > 0 ? 200 : 503,
     responseMs: 20 + url.length,
     isPlain404: false,
-    certificate: url.startsWith('https:') ? certificate : null,
+    certificate: url.startsWith('https:') ? getDemoCertificate(new URL(url).hostname) : null,
   } as const
 }
 

@@ -166,7 +166,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'sites',
     title: 'Sites',
-    manual: 'reference/monitoring#site-checks',
+    manual: 'reference/monitoring#sites',
     icon: IconWorld,
     keywords: 'domains certificates uptime outages addresses websites dns https ssl tls',
     ...scoped,

@@ -103,6 +103,9 @@ export const address = {
   /** The activity page, filtered by object name and focused on one event. */
   activityAt: (connectionId: string, name: string, at: number) =>
     `${clusterPath(connectionId, 'activity')}?${new URLSearchParams({ filter: name, at: String(at) }).toString()}`,
+  /** The activity page without the entries after a time. */
+  activityUntil: (connectionId: string, until: number) =>
+    `${clusterPath(connectionId, 'activity')}?until=${until}`,
   /** Alert rules, channels and history. Open alerts are on Overview. */
   alerts: (connectionId: string) => clusterPath(connectionId, 'automation', 'alerts'),
   automation: (connectionId: string) => clusterPath(connectionId, 'automation'),

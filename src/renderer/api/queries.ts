@@ -171,7 +171,7 @@ export const auditQuery = (client: Client, connectionId: string | null, limit = 
 /** Reads the whole history, so it is not repeated after each change. The latest entries have their own queries. */
 export const activitySearchQuery = (
   client: Client,
-  input: { connectionId: string; search: string; limit: number },
+  input: { connectionId: string; search: string; limit: number; until?: string | undefined },
 ) =>
   queryOptions({
     queryKey: [...keys.connection(input.connectionId), 'activitySearch', input],
@@ -179,8 +179,10 @@ export const activitySearchQuery = (
     queryFn: async ({ signal }) => {
       const [entries, events] = await Promise.all([
         client.actions.audit({ ...input, withShared: true }, { signal }),
-        // The list already reports if the events cannot be read.
-        client.cluster.events(input, { signal }).catch(() => []),
+        // The list already reports if the latest events cannot be read.
+        client.cluster
+          .events(input, { signal })
+          .catch((error: unknown) => (input.until ? Promise.reject(error) : [])),
       ])
       return { entries, events }
     },
@@ -383,6 +385,22 @@ export const sitesQuery = (client: Client, connectionId: string) =>
     queryFn: ({ signal }) => client.sites.list({ connectionId }, { signal }),
     staleTime: 0,
     refetchInterval: ({ state }) => (state.data?.some((site) => site.state === 'pending') ? 2000 : 10_000),
+  })
+
+/** @param host the state of the always-on host, which decides whose record is read */
+export const siteUptimeQuery = (client: Client, connectionId: string, host: string) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'sites', 'uptime', host],
+    queryFn: ({ signal }) => client.sites.uptime({ connectionId }, { signal }),
+    refetchInterval: 30_000,
+  })
+
+export const siteOutagesQuery = (client: Client, connectionId: string, host: string, site: string) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'sites', 'outages', host, site],
+    queryFn: ({ signal }) => client.sites.outages({ connectionId, site }, { signal }),
+    staleTime: 0,
+    refetchInterval: 30_000,
   })
 
 export const siteSettingsQuery = (client: Client, connectionId: string) =>

@@ -86,7 +86,7 @@ it('gives each method these rules', () => {
       volumes.needsNoCopy volumes.saveProfile volumes.removeProfile
     viewer, any stack:
       cluster.info cluster.health cluster.statistics cluster.watch cluster.networks cluster.events
-      cluster.watchEvents nodes.list problems.watch
+      cluster.watchEvents nodes.list sites.uptime sites.outages problems.watch
     viewer, depends on the input, filtered, any stack:
       connections.get
     viewer, depends on the input, filtered, own stacks, like a change:

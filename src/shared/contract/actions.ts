@@ -79,6 +79,7 @@ export const actionsContract = {
       connectionId: z.string().optional(),
       limit: z.number().int().min(1).max(2000).default(200),
       before: z.number().int().optional(),
+      until: z.iso.datetime().optional(),
       search: activitySearch,
       /** Adds the entries about settings that all clusters share, such as alert rules and tokens. */
       withShared: z.boolean().optional(),

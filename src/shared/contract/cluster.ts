@@ -29,6 +29,7 @@ export const clusterContract = {
       name: nameFilter,
       search: activitySearch,
       since: z.iso.datetime().optional(),
+      until: z.iso.datetime().optional(),
       limit: z.number().int().min(1).max(1000).default(300),
     }),
     z.array(swarmEvent),

@@ -255,6 +255,8 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     },
     sites: {
       list: [target],
+      uptime: [target],
+      outages: [{ ...target, site: 'shop.example.test' }],
       check: [{ ...target, stack: 'shop' }],
       settings: [target],
       configure: async () => [{ connectionId, ...(await admin.sites.settings(target)) }],

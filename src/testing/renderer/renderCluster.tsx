@@ -127,6 +127,7 @@ export function renderCluster(
     ...fakeDrafts().answers,
     'problems.watch': () => [[]],
     'sites.list': () => [],
+    'sites.uptime': () => [],
     'sites.settings': () => ({ enabled: true }),
     'app.info': () => ({
       version: '0.1.0',

@@ -39,6 +39,7 @@ export interface AuditLog {
     connectionId?: string | undefined
     limit: number
     before?: number | undefined
+    until?: string | undefined
     /** Includes the entries that belong to no connection. */
     withShared?: boolean | undefined
     matches?: ((entry: SearchedEntry) => boolean) | undefined
@@ -123,7 +124,7 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
         ),
       )
     },
-    list: ({ connectionId: id, limit, before, withShared, matches }) =>
+    list: ({ connectionId: id, limit, before, until, withShared, matches }) =>
       withStoreErrors('read the audit log', () => {
         // Reading whole rows only to test them would take four times as long.
         database.function('is_wanted', { varargs: true }, (connectionId, who, via, what, target, ...rest) => {
@@ -131,15 +132,15 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
           const fields = { connectionId, who, via, what, target, text, command, outcome, detail }
           return Number(matches?.(searchedFields.parse(fields)))
         })
-        const select = `SELECT * FROM audit WHERE id < ?1 ${matches ? 'AND is_wanted(connection_id, who, via, what, target, text, command, outcome, detail)' : ''}`
+        const select = `SELECT * FROM audit WHERE id < ?1 AND (?3 IS NULL OR at <= ?3) ${matches ? 'AND is_wanted(connection_id, who, via, what, target, text, command, outcome, detail)' : ''}`
         // With a union, SQLite merges two index scans instead of sorting the log.
         const ids = id === undefined ? [] : [id, ...(withShared ? [null] : [])]
         const query = ids
-          .map((_, index) => `${select} AND connection_id IS ?${index + 3}`)
+          .map((_, index) => `${select} AND connection_id IS ?${index + 4}`)
           .join(' UNION ALL ')
         return database
           .prepare(`${query || select} ORDER BY id DESC LIMIT ?2`)
-          .all(before ?? Number.MAX_SAFE_INTEGER, limit, ...ids)
+          .all(before ?? Number.MAX_SAFE_INTEGER, limit, until ? new Date(until).toISOString() : null, ...ids)
           .map((each) => row.parse(each))
       }),
     listFromFailures: (connectionId, since, ignoredUser) =>

@@ -383,6 +383,17 @@ const steps: ReadonlyArray<string | ((database: DatabaseSync) => void)> = [
   // The list of problems reads the last day's failures every few seconds.
   `CREATE INDEX IF NOT EXISTS audit_failures ON audit (connection_id, at) WHERE outcome IN ('failed', 'rolledBack');`,
   convertDocuments,
+  `
+  CREATE TABLE IF NOT EXISTS site_days (
+    day INTEGER NOT NULL,
+    swarm_id TEXT NOT NULL,
+    site TEXT NOT NULL,
+    up_ms INTEGER NOT NULL,
+    down_ms INTEGER NOT NULL,
+    intervals TEXT NOT NULL,
+    PRIMARY KEY (day, swarm_id, site)
+  ) STRICT;
+  `,
 ]
 
 /** The version this release writes. */

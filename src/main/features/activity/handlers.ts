@@ -50,10 +50,16 @@ export function clusterHandlers(
             byName(a.name, b.name),
           )
         : listNetworks(await clusters.engine(input.connectionId, context.signal), context.signal),
-    events: async ({ connectionId, name, since, limit, search }, { signal, caller: { access } }) => {
+    events: async ({ connectionId, name, since, until, limit, search }, { signal, caller: { access } }) => {
       const { hasEvent } = createActivityMatcher(search)
+      // A gap is dated at its end, but must be listed if it includes `until`.
+      const isEarlyEnough = ({ type, at, attributes }: SwarmEvent): boolean =>
+        until === undefined ||
+        Date.parse((type === 'record' && attributes['since']) || at) <= Date.parse(until)
       const matches = (event: SwarmEvent): boolean =>
-        hasEvent(event) && (!access?.stacks || isInScope(access.stacks, connectionId, event))
+        isEarlyEnough(event) &&
+        hasEvent(event) &&
+        (!access?.stacks || isInScope(access.stacks, connectionId, event))
       const filter = { name, since: since === undefined ? undefined : Date.parse(since), limit, matches }
       return listEvents(connectionId, filter, signal)
     },

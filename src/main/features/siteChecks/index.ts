@@ -30,6 +30,7 @@ import { isRequested, listSites, selectProjectSites, type ListedSite } from './l
 import { certificateHistory } from './lostCertificate.ts'
 import { prepareRollback } from './prepareRollback.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
+import { createSiteUptime } from './siteUptime.ts'
 
 export { probeSite } from './probeSite.ts'
 
@@ -47,6 +48,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
   const isEnabled = (id: string): boolean => isAllowed(id) && disabled.read()?.includes(id) !== true
   const stateOf = (id: string) => clusters.get(id).feed.state
   const monitors = new Map<string, SiteMonitor>()
+  const uptime = createSiteUptime(core)
 
   function sitesOf(id: string, state = stateOf(id)): ListedSite[] {
     const sites = listSites(state)
@@ -110,6 +112,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
         check: (site, history, signal) =>
           checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
         isReachable: (signal) => isReachable(id, signal),
+        onInterval: (site, interval) => uptime.add(id, site, interval),
       })
     monitors.set(id, monitor)
     return monitor
@@ -181,6 +184,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
   }
 
   const handlers: Handlers['sites'] = {
+    ...uptime.handlers,
     list: async ({ connectionId }, { signal }) => {
       const { feed } = clusters.get(connectionId)
       if (!isLive(feed.state)) await feed.synced(signal)
@@ -256,6 +260,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
           for (const id of connected) refresh(id)
           // Save only after all checks have started, so that a write error, such as a full disk, cannot keep
           // a check from starting.
+          uptime.save()
           for (const id of connected) monitorOf(id).save()
         },
       }),

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { observeSites } from '../alerts/observeRecovery.ts'
 import { siteFindings } from '../../core/state/health/siteFindings.ts'
@@ -7,6 +7,7 @@ import { listSites } from './listSites.ts'
 import type { CertificateHistory } from './lostCertificate.ts'
 import type { ProbeResult } from './probeSite.ts'
 import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
+import { addInterval, type SiteInterval } from './siteIntervals.ts'
 import { readRouteFacts } from '../../../shared/network/traefikSettings.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 
@@ -61,6 +62,7 @@ function startMonitor(
   const sites = listSites(state)
   let response: ProbeResult = ok
   let now = 0
+  let intervals: SiteInterval[] = []
   const network = { isOnline: true, requests: 0, stallMs: 0, lacksIpv6: false }
   const probe = async (): Promise<ProbeResult> => {
     network.requests += 1
@@ -73,6 +75,7 @@ function startMonitor(
     workingAddresses: { read: () => ({ ...saved }), write: (next) => void Object.assign(saved, next) },
     certificates: { read: () => certificates, write: (next) => void Object.assign(certificates, next) },
     isReachable: async () => network.isOnline,
+    onInterval: (_, interval) => void (intervals = addInterval(intervals, interval)),
     check: (site, history) =>
       checkSite(
         site,
@@ -89,7 +92,10 @@ function startMonitor(
     monitor.save()
     return siteFindings(read()).map(({ kind, cause, link }) => `${kind} ${cause} ${link?.id}`)
   }
-  return { network, read, respond, monitor, sites }
+  const moveClock = (seconds: number) => void (now += seconds * 1000)
+  const readRecord = () =>
+    intervals.map(({ since, until, down }) => `${since / 1000}-${until / 1000} ${down?.cause ?? 'up'}`)
+  return { network, read, respond, monitor, sites, moveClock, readRecord }
 }
 
 test('checks once a minute, and reports a failure after 30 more seconds', async () => {
@@ -267,4 +273,87 @@ test('a lost certificate is an outage, also if it was lost while Swarmdeck was c
   const restarted = startMonitor(saved, 1, {}, {}, certificates)
   expect(await restarted.respond(fallback)).toEqual(['siteDown certificate web'])
   expect(await restarted.respond(withCertificate(1, 80))).toEqual([])
+})
+
+describe('the record', () => {
+  const failing = { ...ok, code: 500 }
+
+  test('has an outage from its first failed check to its recovery', async () => {
+    const { respond, readRecord } = startMonitor()
+    await respond(ok, 120)
+    await respond(failing, 120)
+    await respond(ok, 120)
+    expect(readRecord()).toEqual(['0-120 up', '120-270 Responds with 500', '270-330 up'])
+  })
+
+  test('counts an unconfirmed failure neither as up nor as down, also before a later outage', async () => {
+    const { respond, readRecord } = startMonitor()
+    await respond(ok, 60)
+    await respond(failing, 30)
+    await respond(ok, 60)
+    await respond(failing, 35)
+    expect(readRecord()).toEqual(['0-60 up', '90-150 up', '150-180 Responds with 500'])
+  })
+
+  test.each([
+    ['uptime', ok, ['0-60 up', '3720-3780 up']],
+    ['an outage', failing, ['0-90 Responds with 500', '3720-3780 Responds with 500']],
+  ])('does not continue %s through an hour without polls', async (_, result, expected) => {
+    const { respond, readRecord, moveClock } = startMonitor()
+    await respond(result, 120)
+    moveClock(3600)
+    await respond(result, 120)
+    expect(readRecord()).toEqual(expected)
+  })
+
+  test('does not join a check that ran through a sleep with the next one', async () => {
+    const { monitor, sites, readRecord } = startMonitor()
+    await Promise.all([monitor.poll(sites, signal, 0), monitor.poll(sites, signal, 3_600_000)])
+    await monitor.poll(sites, signal, 3_605_000)
+    expect(readRecord()).toEqual([])
+  })
+
+  test('continues after a late poll', async () => {
+    const { respond, readRecord, moveClock } = startMonitor()
+    await respond(ok, 30)
+    moveClock(20)
+    await respond(ok, 30)
+    expect(readRecord()).toEqual(['0-60 up'])
+  })
+
+  test('continues at once after the clock was set back', async () => {
+    const { respond, readRecord, moveClock } = startMonitor()
+    moveClock(3600)
+    await respond(ok, 120)
+    moveClock(-3720)
+    await respond(ok, 120)
+    expect(readRecord()).toEqual(['0-60 up', '3600-3660 up'])
+  })
+
+  test.each<[string, ProbeResult]>([
+    ['DNS fails on this computer', { kind: 'dns' }],
+    ['this computer is offline', { kind: 'silent', address }],
+    ['the address is not allowed', { kind: 'blocked' }],
+  ])('has a gap in an outage while %s', async (_, result) => {
+    const { respond, readRecord, network } = startMonitor()
+    await respond(failing, 60)
+    network.isOnline = false
+    await respond(result, 120)
+    await respond(ok, 120)
+    expect(readRecord()).toEqual(['0-30 Responds with 500', '210-270 up'])
+  })
+
+  test('has no uptime for a route that has never worked', async () => {
+    const { respond, readRecord } = startMonitor()
+    await respond(notFound)
+    expect(readRecord()).toEqual([])
+  })
+
+  test('has no uptime while Traefik requests a lost certificate again', async () => {
+    const certified = { addresses: [address], setup: ['another authority'], changedAt: 0 }
+    const { respond, readRecord } = startMonitor({}, 1, {}, {}, { 'web http://a.test': certified })
+    const names = { subject: 'TRAEFIK DEFAULT CERT', issuer: '', fingerprint: '' }
+    await respond({ ...ok, certificate: { ...names, trusted: false, validTo: new Date(4e12) } })
+    expect(readRecord()).toEqual([])
+  })
 })

@@ -8,7 +8,8 @@ import type { SiteHistory, SiteResult } from './checkSite.ts'
 import { describeProblem } from './diagnoseSite.ts'
 import { isRequested, type ListedSite } from './listSites.ts'
 import type { CertificateHistory, CertifiedSite } from './lostCertificate.ts'
-import { hasResponded } from './probeSite.ts'
+import { hasResponded, isWorking } from './probeSite.ts'
+import { createIntervalTracker, type SiteInterval, type Verdict } from './siteIntervals.ts'
 
 export const CHECK_INTERVAL_MS = 60_000
 export const POLLS_PER_INTERVAL = 12
@@ -24,6 +25,8 @@ const MAX_SLOT_TIME_MS = 1000
  * interval, which gives a task time to restart without raising an alert.
  */
 export const FAILURES_TO_CONFIRM = 3
+/** If two polls are further apart, the computer slept, the cluster was disconnected or the clock jumped. */
+const MAX_POLL_GAP_MS = 30_000
 
 export interface SiteMonitorDeps {
   readonly check: (
@@ -43,6 +46,7 @@ export interface SiteMonitorDeps {
    */
   readonly workingAddresses: SiteStore<string>
   readonly certificates: SiteStore<CertificateHistory>
+  readonly onInterval: (site: ListedSite, interval: SiteInterval) => void
 }
 
 /** Stores a value for each site's key. */
@@ -62,6 +66,7 @@ interface SiteRecord {
   failures: number
   /** The time of the next check. Infinity while a check is running. */
   dueAt: number
+  track: ReturnType<typeof createIntervalTracker>
 }
 
 const unchecked = (state: 'pending' | 'skipped', text: string, hint = ''): Outcome => ({
@@ -78,6 +83,7 @@ export class SiteMonitor {
   readonly #deps: SiteMonitorDeps
   readonly #slots = new Semaphore(CONCURRENT_CHECKS)
   #records = new Map<string, SiteRecord>()
+  #polledAt = 0
   #savedAddresses: Record<string, string>
   #savedCertificates: Record<string, CertificateHistory>
 
@@ -147,6 +153,8 @@ export class SiteMonitor {
   async poll(sites: readonly ListedSite[], signal: AbortSignal, now = Date.now()): Promise<void> {
     const previous = this.#records
     this.#records = new Map()
+    const hasGap = now < this.#polledAt || now - this.#polledAt > MAX_POLL_GAP_MS
+    this.#polledAt = now
     const checks = sites.map(async (site) => {
       if (!isRequested(site)) return
       const record = previous.get(site.key) ?? {
@@ -156,21 +164,29 @@ export class SiteMonitor {
         certified: this.#savedCertificates[site.key],
         failures: 0,
         dueAt: 0,
+        track: createIntervalTracker(),
       }
       record.site = site
       this.#records.set(site.key, record)
-      if (record.dueAt > now) return
+      if (hasGap) record.track = createIntervalTracker()
+      // A check is more than one interval away only if the clock was set back.
+      if (record.dueAt === Infinity || (record.dueAt > now && record.dueAt <= now + this.#deps.intervalMs))
+        return
       record.dueAt = Infinity
+      // A check that outlasts a gap must not be joined with the checks after the gap.
+      const { track } = record
+      let verdict: Verdict = null
       const finished = new AbortController()
       try {
         const release = await this.#slots.acquire(signal)
         void pause(MAX_SLOT_TIME_MS, finished.signal).then(release)
         if (this.#records.get(site.key) === record)
-          await this.#check(site, record, withTimeout(signal, CHECK_TIMEOUT_MS))
+          verdict = await this.#check(site, record, withTimeout(signal, CHECK_TIMEOUT_MS))
       } catch {
         markUnknown(record, 'Not checked', 'The connection to the cluster failed during the check.')
       } finally {
         finished.abort()
+        for (const interval of track(now, verdict)) this.#deps.onInterval(site, interval)
         const isUnsettled = record.failures > 0 || site.service.health === 'starting'
         record.dueAt = now + this.#deps.intervalMs / (isUnsettled ? 4 : 1)
       }
@@ -178,19 +194,23 @@ export class SiteMonitor {
     await Promise.all(checks)
   }
 
-  async #check(site: ListedSite, record: SiteRecord, signal: AbortSignal): Promise<void> {
+  async #check(site: ListedSite, record: SiteRecord, signal: AbortSignal): Promise<Verdict> {
     const listKnownSites = () =>
       [...this.#records.values()].flatMap((each) => (each.workingAddress === null ? [] : [each.site]))
     const history = { workingAddress: record.workingAddress, listKnownSites }
     const target = this.withCertificateHistory(site)
-    const { probe, check, workingAddress, certified } = await this.#deps.check(target, history, signal)
+    const { probe, check, workingAddress, certified, certificateLoss } = await this.#deps.check(
+      target,
+      history,
+      signal,
+    )
     record.certified = certified ?? record.certified
     record.workingAddress = workingAddress
     const { status, ...details } = check
     if (probe.kind === 'blocked') {
       record.outcome = unchecked('skipped', check.text, check.hint)
       record.failures = 0
-      return
+      return null
     }
     // A service that is still starting is neither up nor down.
     if (status === 'warn' && check.cause === 'service') return markUnknown(record, check.text, check.hint)
@@ -204,9 +224,14 @@ export class SiteMonitor {
     // routes for a moment after it restarts.
     const isReported = record.outcome.state === 'down' && record.outcome.cause === check.cause
     record.failures += 1
-    if (isDown && !isReported && record.failures < FAILURES_TO_CONFIRM) return
+    const down = { cause: check.text, stack: site.service.stack }
+    if (isDown && !isReported && record.failures < FAILURES_TO_CONFIRM)
+      return { down, isUnconfirmed: record.outcome.state !== 'down' }
     record.failures = 0
     record.outcome = { ...details, state: isDown ? 'down' : 'up', checkedAt: new Date().toISOString() }
+    if (isDown) return { down }
+    // A route that has never worked, or a certificate that is being reissued, raises no alert, but is not uptime.
+    return isWorking(probe) && certificateLoss === undefined ? {} : null
   }
 }
 
@@ -214,7 +239,8 @@ export class SiteMonitor {
  * Records that a site could not be checked. A site that was confirmed as down stays down until a check
  * succeeds. Any other site is marked as pending.
  */
-function markUnknown(record: SiteRecord, text: string, hint: string): void {
+function markUnknown(record: SiteRecord, text: string, hint: string): Verdict {
   record.failures = 0
   if (record.outcome.state !== 'down') record.outcome = unchecked('pending', text, hint)
+  return null
 }

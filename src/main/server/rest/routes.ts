@@ -67,6 +67,8 @@ export const routes: readonly Route[] = [
   route('GET', '/api/swarm/info', 'Get cluster and engine details', call('cluster', 'info')),
   route('GET', '/api/swarm/health', 'Get the cluster health', call('cluster', 'health')),
   route('GET', '/api/swarm/sites', 'List the results of the site checks', call('sites', 'list')),
+  route('GET', '/api/swarm/sites/uptime', 'List the daily uptime of the sites', call('sites', 'uptime')),
+  route('GET', '/api/swarm/sites/:site/outages', 'List the outages of a site', call('sites', 'outages')),
   route('GET', '/api/swarm/site-checks', 'Get the site check settings', call('sites', 'settings')),
   route('PUT', '/api/swarm/site-checks', 'Turn site checks on or off', call('sites', 'configure', { body: siteSettings })),
   route('GET', '/api/swarm/single-points', 'List single points of failure', call('cluster', 'singlePoints')),

@@ -21,6 +21,15 @@ it('reports the demo site without a DNS lookup, hides it from other stacks, and 
     .toMatch(/swarmdeck_site_up\{.*service="shop_web",url="https:\/\/shop.example.test"\} 1/)
   expect(resolve).not.toHaveBeenCalled()
 
+  const readData = async (path: string): Promise<unknown> => JSON.parse(await get(path)).data
+  expect(await readData('/api/swarm/sites/uptime')).toContainEqual(
+    expect.objectContaining({ site: 'shop.example.test', percent: 99.95 }),
+  )
+  expect(await readData('/api/swarm/sites/shop.example.test/outages')).toContainEqual(
+    expect.objectContaining({ state: 'down', causes: ['Responds with 500'] }),
+  )
+  expect(await readData(`/api/swarm/sites/${encodeURIComponent('a.test:8080/api')}/outages`)).toEqual([])
+
   const draft = personDraft.parse({ name: 'ada', role: 'viewer', stacks: ['other'] })
   const { token } = await app.handlers.people.add(draft, app.context)
   expect(JSON.parse(await get('/api/swarm/sites', { authorization: `Bearer ${token}` }))).toMatchObject({

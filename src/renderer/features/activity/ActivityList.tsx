@@ -35,6 +35,8 @@ export interface ActivityListProps {
   readonly show?: TimelineFilter
   /** Only entries that contain every word of this text are shown. */
   readonly typed?: string
+  /** Omits later entries. */
+  readonly until?: string | undefined
   /** Shown if the list is empty. */
   readonly empty: ReactNode
 }
@@ -44,6 +46,7 @@ export function ActivityList({
   service,
   show = 'all',
   typed: filterText = '',
+  until,
   empty,
 }: ActivityListProps) {
   const [params] = useSearchParams()
@@ -55,8 +58,8 @@ export function ActivityList({
   const wanted = (service?.stack ?? service?.name ?? filterText).trim().slice(0, 500)
   const [search] = useDebouncedValue(wanted, SEARCH_DELAY_MS)
   const older = useQuery({
-    ...activitySearchQuery(useClient(), { connectionId, search, limit }),
-    enabled: search !== '',
+    ...activitySearchQuery(useClient(), { connectionId, search, limit, until }),
+    enabled: search !== '' || until !== undefined,
   })
   const found = older.data
   const host = useClusterHost(connectionId)
@@ -66,20 +69,24 @@ export function ActivityList({
   }, [host.state, refetch])
   const entries = audit.data
   const visibleEntries = useMemo(() => {
-    const byId = new Map([...(found?.entries ?? []), ...(entries ?? [])].map((each) => [each.id, each]))
+    const latest = until === undefined ? { events, entries } : null
+    const byId = new Map(
+      [...(found?.entries ?? []), ...(latest?.entries ?? [])].map((each) => [each.id, each]),
+    )
     const all = buildTimeline(
-      mergeEvents(found?.events ?? [], events ?? [], Infinity),
+      mergeEvents(found?.events ?? [], latest?.events ?? [], Infinity),
       [...byId.values()],
       show,
       filterText,
     )
     return service === undefined ? all : filterByService(all, service.name, service.stack)
-  }, [events, entries, found, show, filterText, service])
+  }, [events, entries, found, show, filterText, service, until])
   const isLoading =
     (events === null && error === null) || audit.isPending || search !== wanted || older.isLoading
   const failed = [audit, older].find(({ isError }) => isError)
   const hasFailed = failed !== undefined || (events === null && error !== null && show !== 'deeds')
-  const loaded = filterText.trim() === '' ? [events, entries] : [found?.events, found?.entries]
+  const loaded =
+    filterText.trim() === '' && until === undefined ? [events, entries] : [found?.events, found?.entries]
   const hasMore = loaded.some((each) => (each?.length ?? 0) >= limit)
   return (
     <>

@@ -1,8 +1,9 @@
 // The cluster's activity, filtered by type and text.
 import { Button, SegmentedControl, TextInput } from '@mantine/core'
-import { IconSearch } from '@tabler/icons-react'
+import { IconSearch, IconX } from '@tabler/icons-react'
 import { useSearchParams } from 'react-router'
 import { useConnectionId } from '../../api/clusterHooks.ts'
+import { formatExact } from '../../ui/format.ts'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ActivityList } from './ActivityList.tsx'
 import type { TimelineFilter } from './timeline.ts'
@@ -19,6 +20,7 @@ export function ActivityPage() {
   const [params, setParams] = useSearchParams()
   const show = typeOptions.find((each) => each.value === params.get('show'))?.value ?? 'all'
   const filterText = params.get('filter') ?? ''
+  const until = new Date(Number(params.get('until') ?? NaN)).toJSON() ?? undefined
   const setParam = (key: string, value: string) =>
     setParams(
       (nextParams) => {
@@ -47,15 +49,28 @@ export function ActivityPage() {
           onChange={(value) => setParam('show', value)}
           data={typeOptions.map((each) => ({ ...each }))}
         />
+        {until !== undefined && (
+          <Button
+            variant="default"
+            title="Show the latest activity"
+            rightSection={<IconX size={14} aria-hidden />}
+            onClick={() => setParam('until', '')}
+          >
+            Until {formatExact(until)}
+          </Button>
+        )}
       </div>
       <div className={page.days}>
         <ActivityList
           connectionId={connectionId}
           show={show}
           typed={filterText}
+          until={until}
           empty={
             <EmptyState
-              title={isFiltered ? 'No matching activity' : 'No activity yet'}
+              title={
+                isFiltered ? 'No matching activity' : until ? 'No activity until then' : 'No activity yet'
+              }
               action={
                 isFiltered ? (
                   <Button variant="default" onClick={() => setParams({}, { replace: true })}>

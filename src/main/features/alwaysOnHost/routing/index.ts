@@ -8,6 +8,7 @@ import { routeDestinations } from './destinations.ts'
 import { followHostBackups } from './followHostBackups.ts'
 import { routeHeartbeat } from './heartbeat.ts'
 import type { Routes, RoutingDeps } from './route.ts'
+import { routeSites } from './sites.ts'
 import { routeStatus } from './status.ts'
 import { routeApps } from './apps.ts'
 import { routeAutomation } from './automation.ts'
@@ -29,6 +30,7 @@ export function routeHandlers(deps: RoutingDeps): Handlers {
     routeDestinations(deps, destinations),
     routeAlerts(deps),
     routeHeartbeat(deps),
+    routeSites(deps),
   ]
   return all.reduce<Handlers>(applyRoutes, deps.local)
 }

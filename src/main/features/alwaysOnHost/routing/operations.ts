@@ -178,7 +178,7 @@ export function routeOperations(
           .filter((word) => !`on ${link.name}`.includes(word))
           .join(' ')
         const read = (client: Client) => client.actions.audit({ ...input, connectionId, search })
-        const entries = await (search
+        const entries = await (search || input.until
           ? link.use(({ client }) => read(client), context).catch(() => [])
           : queryAudit(`${connectionId} ${input.limit} ${input.withShared}`, read))
         const localIds = new Map(link.clusters().map(({ remoteId, localId }) => [remoteId, localId]))
