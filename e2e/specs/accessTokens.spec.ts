@@ -28,7 +28,7 @@ test(
     await page.getByRole('main').getByRole('link', { name: /demo/i }).first().click()
     const sidebarLinks = page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link')
     const main = page.getByRole('main')
-    await expect(sidebarLinks).toHaveCount(8)
+    await expect(sidebarLinks).toHaveCount(9)
     for (const link of await sidebarLinks.all()) {
       await link.click()
       await expect(main).toHaveAttribute('data-page', (await link.getAttribute('href'))?.slice(1) ?? '')

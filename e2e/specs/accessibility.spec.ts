@@ -74,6 +74,10 @@ for (const { colorScheme, ...size } of windows) {
       await scan(route)
       expect(await findFilledButtons(page), route).toEqual(['Deploy'])
     }
+    await screen.goTo('sites')
+    await screen.table('Sites').row('shop.example.test').getByText('Up', { exact: true }).click()
+    await expect(screen.table('Outages').rows.first()).toBeVisible()
+    await scan('outages')
     await screen.goTo('apps/shop_web')
     await expect(screen.main.getByRole('log')).toContainText('npm run build')
     await scan('app')

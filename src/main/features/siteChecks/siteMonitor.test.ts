@@ -313,6 +313,14 @@ describe('the record', () => {
     expect(readRecord()).toEqual([])
   })
 
+  test('continues an outage whose cause changes just before the recovery', async () => {
+    const { respond, readRecord } = startMonitor()
+    await respond(failing, 90)
+    await respond({ kind: 'refused', address }, 5)
+    await respond(ok, 30)
+    expect(readRecord()).toEqual(['0-90 Responds with 500', '90-105 No response on port 80'])
+  })
+
   test('continues after a late poll', async () => {
     const { respond, readRecord, moveClock } = startMonitor()
     await respond(ok, 30)
@@ -324,10 +332,10 @@ describe('the record', () => {
   test('continues at once after the clock was set back', async () => {
     const { respond, readRecord, moveClock } = startMonitor()
     moveClock(3600)
+    await respond(ok, 30)
+    moveClock(-3630)
     await respond(ok, 120)
-    moveClock(-3720)
-    await respond(ok, 120)
-    expect(readRecord()).toEqual(['0-60 up', '3600-3660 up'])
+    expect(readRecord()).toEqual(['0-60 up'])
   })
 
   test.each<[string, ProbeResult]>([
