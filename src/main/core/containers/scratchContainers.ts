@@ -9,13 +9,12 @@ import type { Engine } from '../docker/engine.ts'
 import { labelMap, list, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
 import { listContainers, controlContainer, deleteContainer } from '../docker/api/containers.ts'
 import { isNotFound, orNull } from '../docker/notFound.ts'
-import { scratchLabel } from '../docker/scratchLabel.ts'
 import type { Host } from '../hosts/host.ts'
 import { hasInstanceExited, createInstanceId } from '../store/processInstance.ts'
 
 /** On every helper. The value is its purpose. */
 export const HELPER_LABEL = 'swarmdeck.helper'
-export { scratchLabel }
+export const scratchLabel = 'swarmdeck.backup-scratch'
 /** On a backup's helper. Its value lists the containers that the backup paused, by ID. */
 export const pausedLabel = 'swarmdeck.backup-paused'
 /** Marks containers that must run to completion, even if the process that started them has exited. */

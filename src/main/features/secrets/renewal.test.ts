@@ -5,6 +5,7 @@ import net from 'node:net'
 import tls from 'node:tls'
 import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
+import { TEMPORARY_LABEL } from '../../../shared/model/swarm/service.ts'
 import { toolsWith, type AllTools } from '../../../testing/actions/actionDepsFixture.ts'
 import { createAuthority, type TestLeaf } from '../../../testing/apps/testCertificates.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
@@ -59,6 +60,7 @@ async function createSwarm(
     UpdateStatus: { State: 'completed' },
     Spec: specBody.parse({
       Name,
+      Labels: Name === 'reader' ? { [TEMPORARY_LABEL]: 'true' } : {},
       Mode: { Replicated: { Replicas: 0 } },
       TaskTemplate: {
         ContainerSpec: { Secrets: toReferences(used, 'Secret'), Configs: toReferences(used, 'Config') },
@@ -156,6 +158,12 @@ describe('a renewal', () => {
     const swarm = await createSwarm({ both: old.key + old.chain })
     await swarm.run(rotate('both', leaf.chain, key))
     expect(swarm.valueOf('both_v2')).toBe(leaf.chain + leaf.key)
+  })
+
+  it('ignores the temporary service with which a preview is reading the secrets', async () => {
+    const swarm = await createSwarm(pair, { proxy: ['crt', 'key'], reader: ['crt', 'key'] })
+    await swarm.run(rotate('crt', next.chain, next.key))
+    expect(swarm.updates).toEqual(['proxy: crt_v2 key_v2'])
   })
 
   it('needs only the certificate if the key stays', async () => {

@@ -127,11 +127,19 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     const [old, next] = [issue(['shop.test']), issue(['shop.test'])]
     for (const [name, value] of Object.entries({ tls: old.chain, private: old.key }))
       await swarmdeck.runToEnd(connection, { kind: 'secret.create', name, data: text(value) })
-    // Without tasks, only the temporary service can read the secrets.
+    // Only the second service has a task, so the temporary service has to read the old versions afterward.
     await docker('pull', '-q', 'registry.lab:5000/web:1.0')
     await docker('tag', 'registry.lab:5000/web:1.0', READER_IMAGE)
     const services = servicesOf('tls')
-    for (const name of services) await createService(name, 'tls', '--secret', 'private', '--replicas', '0')
+    for (const name of services)
+      await createService(
+        name,
+        'tls',
+        '--secret',
+        'source=private,target=pk',
+        '--replicas',
+        name === 'tls-b' ? '1' : '0',
+      )
     await swarmdeck.close()
     await killDuringStep(
       lab,
@@ -142,14 +150,17 @@ describe.skipIf(!canStartLab)('a rotation, on the lab', () => {
     swarmdeck = await startLabInstance(lab, folder)
     connection = await swarmdeck.connect('node1')
     const listPairs = async () =>
-      new Set((await secretUsage(...services)).map((line) => line.replace(/^\S+ /, '')))
-    expect(await listPairs()).toEqual(new Set(['tls_v2 pwprivate_v2 private', 'tls pwprivate private']))
+      (await secretUsage(...services)).map((line) =>
+        (line.match(/(tls|private)(_v2)?(?= p)/g) ?? []).sort().join(' '),
+      )
+    await docker('service', 'scale', 'tls-b=0')
+    expect(new Set(await listPairs())).toEqual(new Set(['private_v2 tls_v2', 'private tls']))
 
     const revert = { kind: 'secret.rotate', secret: 'tls_v2', data: version('tls') } as const
     expect((await swarmdeck.preview(connection, revert)).intro).toContain('shop.test')
     const reverted = await swarmdeck.runToEnd(connection, revert)
     expect(reverted.state, formatOperation(reverted)).toBe('converged')
-    expect(await listPairs()).toEqual(new Set(['tls pwprivate private']))
+    expect(new Set(await listPairs())).toEqual(new Set(['private tls']))
     await docker('service', 'rm', ...services)
     expect(await docker('service', 'ls', '-q')).toBe('')
   })

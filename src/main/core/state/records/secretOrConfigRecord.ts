@@ -1,8 +1,8 @@
 // Parses secrets and configs, and the references to them in service specs.
 import { z } from 'zod'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarm/secretOrConfig.ts'
+import { TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
 import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
-import { scratchLabel } from '../../docker/scratchLabel.ts'
 import { labelMap, list, parseRecord, stackOf, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
 const driver = z.object({ Name: text }).nullish()
@@ -75,7 +75,7 @@ export interface ObjectUse {
 export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
   const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(consumerRecord, raw, 'a service')
   // The temporary service that reads secrets must not be rotated, or listed as a user.
-  if (scratchLabel in Spec.Labels) return []
+  if (TEMPORARY_LABEL in Spec.Labels) return []
   const paused = UpdateStatus?.State === 'paused'
   return [Spec, ...(PreviousSpec ? [PreviousSpec] : [])].flatMap((spec) => {
     const container = spec.TaskTemplate?.ContainerSpec

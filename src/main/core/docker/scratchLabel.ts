@@ -1,2 +1,0 @@
-/** Marks Swarmdeck's temporary containers and services. */
-export const scratchLabel = 'swarmdeck.backup-scratch'
