@@ -1,5 +1,5 @@
 // Opens the dialogs that create or rotate a secret or config, or renew a certificate.
-import { NumberInput } from '@mantine/core'
+import { Button, NumberInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { SwarmObject, ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
@@ -67,7 +67,7 @@ function RenewDialog({
   readonly control: DialogControl
 }) {
   const client = useClient()
-  const { data, error, refetch } = useQuery({
+  const { data, error } = useQuery({
     queryKey: ['certificate', served],
     queryFn: ({ signal }) => client.secrets.findCertificate(served, { signal }),
     gcTime: 0,
@@ -83,7 +83,17 @@ function RenewDialog({
         isRenewal
       />
     )
-  if (error !== null) return <ErrorNotice error={errorData(error)} onRetry={() => void refetch()} />
+  if (error !== null)
+    return (
+      <ErrorNotice
+        error={errorData(error)}
+        action={
+          <Button size="xs" variant="default" onClick={control.close}>
+            Close
+          </Button>
+        }
+      />
+    )
   return <LoadingRows label="Finding the certificate" rows={2} />
 }
 

@@ -13,7 +13,7 @@ import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { ConfigContent } from './ConfigContent.tsx'
 import { ObjectVersions } from './SecretOrConfigPage.tsx'
-import { openCreate, openRotate } from './openDialogs.tsx'
+import { openCreate, openRenew, openRotate } from './openDialogs.tsx'
 
 const secret = (name: string, ...services: string[]): SwarmObject => ({
   kind: 'secret',
@@ -146,6 +146,17 @@ it('asks for the key if the new value is a certificate, and checks each key', as
   await userEvent.click(await dialog.findByRole('button', { name: 'Renew' }))
   await waitFor(() => expect(view.inputsOf('actions.run')).toMatchObject([{ action: { key: 'right-key' } }]))
   expect(view.dumpCache()).not.toContain('right-key')
+})
+
+it('says why a served certificate cannot be renewed', async () => {
+  const findCertificate = () => {
+    throw new AppError('engine.notFound', 'No secret holds it.')
+  }
+  renderCluster(versions(secret('crt')), { answers: { 'secrets.findCertificate': findCertificate } })
+  openRenew({ connectionId: 'c1', service: 'proxy', fingerprint: 'AB' })
+  expect(await screen.findByRole('alert')).toHaveTextContent('No secret holds it.')
+  await userEvent.click(screen.getByRole('button', { name: 'Close' }))
+  await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
 })
 
 it('copies all of a config that is too large to show in full', async () => {
