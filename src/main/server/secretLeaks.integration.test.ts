@@ -56,6 +56,8 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'backups.download': 'backup.notFound',
   'backups.measureHostPath': 'input.invalid',
   'volumes.exports': 'host.commandFailed',
+  'preview of app.addCertificate': 'input.invalid',
+  'preview of app.removeCertificate': 'engine.notFound',
   'preview of app.beside': 'input.invalid',
   'preview of database.switch': 'input.invalid',
   'preview of database.prune': 'input.invalid',

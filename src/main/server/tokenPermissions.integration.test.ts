@@ -693,5 +693,6 @@ const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/git-login': { url: 'https://git.example/a', username: 'a', token: 'b' },
   'DELETE /api/git-login': { server: 'https://git.example' },
   'POST /api/swarm-registry': { node: 'demo-node5' },
+  'POST /api/proxy/certificates': { certificate: 'a' },
   'PUT /api/proxy': { node: 'demo-node5', email: 'a@b.example' },
 }

@@ -5,6 +5,7 @@ import { addressPassword, appAddress } from '../apps/appAddress.ts'
 import { appSource, appType, imagePrefix } from '../model/apps/app.ts'
 import { previewMark } from '../model/apps/appPreview.ts'
 import { domainName, maskDnsValues, proxyOptions, proxySettings } from '../model/apps/proxy.ts'
+import { reference } from '../model/reference.ts'
 import { containerPath, replicaCount, serviceName } from '../services/serviceSpec.ts'
 import { proxyDraft, proxyName, proxyNetwork } from '../network/proxyService.ts'
 import { shellLine } from '../text/shellQuote.ts'
@@ -359,6 +360,40 @@ export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy')
   ],
 })
 
+const pem = z.string().max(1_024_000)
+
+export const addCertificate = describeAction(
+  z.object({
+    kind: z.literal('app.addCertificate'),
+    /** PEM, with the intermediate certificates. */
+    certificate: pem,
+    /** PEM. If omitted, `certificate` must contain the key. */
+    key: pem.optional(),
+  }),
+  {
+    checksSitesOf: () => proxyName,
+    verb: () => 'Add a certificate to',
+    labels: () => onService(proxyName, 'Adding a certificate to Traefik', 'add a certificate'),
+    commands: () => [],
+    withoutSecrets: ({ kind }) => ({ kind, certificate: '' }),
+  },
+)
+
+export const removeCertificate = describeAction(
+  z.object({
+    kind: z.literal('app.removeCertificate'),
+    /** The name of the certificate's secret. */
+    secret: reference,
+  }),
+  {
+    checksSitesOf: () => proxyName,
+    verb: () => 'Remove a certificate from',
+    labels: ({ secret }) =>
+      onService(proxyName, 'Removing a certificate from Traefik', `remove the certificate ${secret}`),
+    commands: () => [],
+  },
+)
+
 export const appDescriptions = [
   deployApp,
   switchApp,
@@ -368,5 +403,7 @@ export const appDescriptions = [
   changeApp,
   removeApp,
   setUpProxy,
+  addCertificate,
+  removeCertificate,
   setUpRegistry,
 ] as const

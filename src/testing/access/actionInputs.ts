@@ -39,6 +39,8 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'app.remove': { app },
     'app.previews': { app },
     'app.proxy': { node: 'demo-node1', email: 'ada@shop.example' },
+    'app.addCertificate': { certificate: 'a' },
+    'app.removeCertificate': { secret },
     'app.registry': { node: 'demo-node1' },
     'app.preview': { app, branch: 'fix/rounding' },
     'database.add': { app, engine: 'redis' },

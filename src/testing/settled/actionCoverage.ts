@@ -40,6 +40,8 @@ const SCENARIOS = {
   nodes: ['node.labels', 'node.drain', 'node.availability', 'node.role', 'node.remove', 'cluster.rebalance'],
   apps: [
     'app.proxy',
+    'app.addCertificate',
+    'app.removeCertificate',
     'app.deploy',
     'app.switch',
     'app.settings',

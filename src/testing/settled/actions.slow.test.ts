@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import type { DataSource } from '../../shared/storage/backup.ts'
+import { createAuthority } from '../apps/testCertificates.ts'
 import { startFastClock } from '../fastClock.ts'
 import { connectTestApp, type LabApp } from '../lab/labApp.ts'
 import { labRepository } from '../lab/labRepository.ts'
@@ -219,6 +220,9 @@ scenario('apps', async (settle, deck) => {
     (await clientOf(deck).services.get({ connectionId: deck.connectionId, service: app })).image
   await settle({ kind: 'app.registry', node: 'demo-node1' })
   await settle({ kind: 'app.proxy', node: 'demo-node1', email: 'ada@example.test' })
+  const { chain, key } = createAuthority().issue(['own.test'])
+  await settle({ kind: 'app.addCertificate', certificate: chain, key })
+  await settle({ kind: 'app.removeCertificate', secret: 'traefik_own.test.crt' })
   await settle(await repository.deployAction({ domain: 'notes.localhost' }))
   const first = await readImage()
   repository.write('second')

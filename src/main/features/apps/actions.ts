@@ -9,6 +9,7 @@ import { previewRemoval, removeApp } from './removeApp.ts'
 import { previewSwitch, switchAppVersion } from './deploy/switchAppVersion.ts'
 import { previewProxy, setUpProxy } from '../stacks/index.ts'
 import type { AppTools } from './appTools.ts'
+import { addCertificate, removeCertificate } from './proxy/changeCertificates.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
 import { proposeAppChange } from './deploy/predictAppSpec.ts'
 
@@ -76,6 +77,8 @@ export const appActions = {
   'app.remove': remove,
   'app.settings': settings,
   'app.proxy': proxy,
+  'app.addCertificate': addCertificate,
+  'app.removeCertificate': removeCertificate,
   'app.registry': setUpRegistry,
   'app.preview': preview,
   'app.previews': previews,

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { action, type ActionInput, type ActionKind } from '../../../shared/actions/index.ts'
 import { stackSource } from '../../../shared/model/swarm/stack.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
+import { createAuthority } from '../../../testing/apps/testCertificates.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
@@ -48,6 +49,7 @@ afterAll(async () => {
 })
 
 const [stack, service, app, database] = ['site', 'site_web', 'notes', 'orders']
+const own = createAuthority().issue(['own.test'])
 const data = { from: 'generated' } as const
 const onCluster = () => ({ connectionId: deck.connectionId })
 const readImage = async () => (await clientOf(deck).services.get({ ...onCluster(), service: app })).image
@@ -164,6 +166,8 @@ const WAYS: ReadonlyArray<readonly [ActionKind, string, () => object | Promise<o
   ['volume.relocate', service, () => ({ volumes: [{ name: 'shared', location: '127.0.0.1:/moved' }] })],
   ['app.registry', '.*registry.*', () => ({ node: 'demo-node1' })],
   ['app.proxy', 'traefik', () => ({ node: 'demo-node1', email: 'ada@example.test' })],
+  ['app.addCertificate', 'traefik', () => ({ certificate: own.chain, key: own.key })],
+  ['app.removeCertificate', 'traefik', () => ({ secret: 'traefik_own.test.crt' })],
   [
     'app.deploy',
     app,

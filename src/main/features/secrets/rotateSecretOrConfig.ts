@@ -5,6 +5,7 @@ import { z } from 'zod'
 import { withoutKey, type ObjectData } from '../../../shared/actions/secrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
+import { CERTIFICATE_LABEL, toCertificateLabel } from '../../../shared/network/ownCertificates.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
@@ -17,6 +18,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
+import { inspectPem } from './pemFiles.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'
 import { deleteObject, postObject } from './secretAndConfigRequests.ts'
 import { rotationCommands } from './rotationCommands.ts'
@@ -105,6 +107,9 @@ function createVersion(
         ...Object.fromEntries(getInheritedLabels(from)),
         [versionOfLabel]: getOriginalName(from),
         ...(isRenewal && { [RENEWED_LABEL]: 'true' }),
+        ...(CERTIFICATE_LABEL in from.labels && {
+          [CERTIFICATE_LABEL]: toCertificateLabel(inspectPem(bytes).certificate),
+        }),
       },
       template: from.templating !== null,
       bytes,

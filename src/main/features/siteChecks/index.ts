@@ -33,6 +33,7 @@ import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonito
 import { createSiteUptime } from './siteUptime.ts'
 
 export { probeSite } from './probeSite.ts'
+export { probeThroughSsh } from './probeThroughSsh.ts'
 
 const CHECKS_OFF = 'Site checks are off'
 

@@ -186,5 +186,8 @@ export const routes: readonly Route[] = [
     call('apps', 'saveLogin', { body: z.object({ url: z.string(), username: z.string(), token: z.string() }), cancelable: true })),
   route('DELETE', '/api/git-login', 'Remove the credentials for a Git server', apps.removeGitCredentials),
   route('PUT', '/api/proxy', 'Set up or update Traefik', act('app.proxy', longWaitOptions)),
+  route('POST', '/api/proxy/certificates', 'Add a certificate to Traefik', act('app.addCertificate', longWaitOptions)),
+  route('DELETE', '/api/proxy/certificates/:secret', 'Remove a certificate from Traefik',
+    act('app.removeCertificate', { ...longWaitOptions, ignoreBody: true })),
   route('POST', '/api/swarm-registry', 'Set up the built-in registry', act('app.registry', longWaitOptions)),
 ]

@@ -92,7 +92,7 @@ interface ItemProps {
   readonly action?: ReactNode
 }
 
-const Item = ({ status, name, detail, action }: ItemProps) => (
+export const Item = ({ status, name, detail, action }: ItemProps) => (
   <li>
     <StatusGlyph status={status} size={14} />
     <div>

@@ -53,6 +53,12 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
     label: 'App infrastructure',
     keywords: 'set up traefik reverse proxy https ssl letsencrypt',
   },
+  {
+    page: address.sites,
+    label: 'Your own certificates',
+    heading: 'Traefik',
+    keywords: 'add remove wildcard pem dns challenge',
+  },
 ]
 
 export const settingsPanels: readonly PagePanel[] = [

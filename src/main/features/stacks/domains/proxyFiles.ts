@@ -34,7 +34,7 @@ export interface FileChange {
 const listAll = async (engine: Engine, signal: AbortSignal): Promise<SwarmObject[]> =>
   (await Promise.all(KINDS.map((kind) => listObjects(engine, kind, signal)))).flat()
 
-const originOf = ({ labels, name }: SwarmObject): string => labels[versionOfLabel] ?? name
+export const originOf = ({ labels, name }: SwarmObject): string => labels[versionOfLabel] ?? name
 
 /** Adds a version to each name that is taken, because Docker cannot change a secret's value. */
 export async function withFreeNames(engine: Engine, files: readonly ProxyFile[], signal: AbortSignal) {
