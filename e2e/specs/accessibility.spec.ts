@@ -57,9 +57,11 @@ for (const { colorScheme, ...size } of windows) {
     await screen.goTo('topology')
     await expect(screen.main.getByRole('option', { name: /^shop_api/ })).toBeVisible()
     await scan('topology')
+    await screen.goTo('metrics')
+    await expect(screen.main.getByRole('slider').first()).toBeVisible()
+    await scan('metrics')
 
     for (const route of [
-      'metrics',
       'nodes',
       'nodes/network-test',
       'services',

@@ -85,3 +85,9 @@ it('keeps the sites, and draws no bars, if the record cannot be read', async () 
   expect(screen.getByRole('link', { name: 'a.test' })).toBeVisible()
   expect(screen.queryByRole('img', { name: /Last 90 days/ })).toBeNull()
 })
+
+it('explains what a site is, and offers Traefik, if there is none', async () => {
+  renderCluster(<SitesPage />)
+  expect(await screen.findByText('No sites yet')).toBeVisible()
+  expect(screen.getByRole('button', { name: 'Set up Traefik…' })).toBeVisible()
+})
