@@ -23,6 +23,10 @@ test('adds, lists and removes a certificate', async ({ cluster }) => {
   await screen.operations.expectDone('Adding a certificate')
   await expect(screen.region('Traefik')).toContainText(/\*\.office\.test.*expires on/)
 
+  await screen.button('Renew…').click()
+  await expect(dialog.root).toContainText('Renew the certificate in traefik_wildcard.office.test.crt')
+  await dialog.button('Cancel').click()
+
   await screen.button('Remove…').click()
   await expect(dialog.warnings).toContainText('Its domains will return to Let’s Encrypt')
   await dialog.confirm('Remove certificate')

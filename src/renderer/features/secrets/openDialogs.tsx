@@ -59,6 +59,15 @@ interface ServedCertificate {
 export const openRenew = (served: ServedCertificate): void =>
   openDialog('Renew the certificate', (control) => <RenewDialog served={served} control={control} />, 560)
 
+export const openRenewSecret = (connectionId: string, secret: SwarmObject): void =>
+  openDialog(
+    'Renew the certificate',
+    (control) => (
+      <RotateDialog connectionId={connectionId} object={secret} versions={[]} control={control} isRenewal />
+    ),
+    560,
+  )
+
 function RenewDialog({
   served,
   control,

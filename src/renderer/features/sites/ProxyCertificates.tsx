@@ -1,5 +1,5 @@
 // Shows the Traefik that serves the sites, and the certificates that the user added to it.
-import { Button } from '@mantine/core'
+import { Button, Group } from '@mantine/core'
 import { listOwnCertificates } from '../../../shared/network/ownCertificates.ts'
 import { isTraefik, readProxySettings } from '../../../shared/network/proxyService.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
@@ -12,6 +12,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from '../apps/AppsPage.module.css'
 import { Item, ProxyItem } from '../apps/InfrastructurePanel.tsx'
+import { openRenewSecret } from '../secrets/openDialogs.tsx'
 import { useSecretsAndConfigs } from '../secrets/useSecretsAndConfigs.ts'
 import { openAddCertificate } from './AddCertificateDialog.tsx'
 
@@ -53,6 +54,7 @@ function CertificateItems({
   readonly serviceId: string
 }) {
   const now = useNow()
+  const blocked = useDisabledReason()
   const { objects, error } = useSecretsAndConfigs(connectionId)
   if (error !== null)
     return <Item status="warn" name="The certificates could not be loaded" detail={error.message} />
@@ -69,9 +71,16 @@ function CertificateItems({
             : 'expiry unknown'
         }
         action={
-          <ActionButton size="xs" action={{ kind: 'app.removeCertificate', secret: secret.name }}>
-            Remove…
-          </ActionButton>
+          <Group gap="xs" wrap="nowrap">
+            <DisabledReason reason={blocked}>
+              <Button size="xs" variant="default" onClick={() => openRenewSecret(connectionId, secret)}>
+                Renew…
+              </Button>
+            </DisabledReason>
+            <ActionButton size="xs" action={{ kind: 'app.removeCertificate', secret: secret.name }}>
+              Remove…
+            </ActionButton>
+          </Group>
         }
       />
     )

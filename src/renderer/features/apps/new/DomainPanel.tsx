@@ -123,7 +123,8 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
  * @param entry The hostname of the node that accepts HTTP requests, or null if every node accepts them.
  */
 export function DnsStatus({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
-  const { connection, nodes } = useCluster()
+  const { connection, nodes, services } = useCluster()
+  const hasDnsChallenge = services.some(({ traefik }) => traefik?.dnsProvider !== undefined)
   const client = useClient()
   const [debouncedDomain] = useDebouncedValue(domain, 500)
   const isDomain = debouncedDomain === domain && domain !== '' && domainName.safeParse(domain).success
@@ -170,7 +171,7 @@ export function DnsStatus({ domain, entry }: { readonly domain: string; readonly
       </div>
       <p className={classes.faint}>
         {dns.addresses.length === 0
-          ? 'You can continue now. To get a certificate, create the DNS record above. Use your public IP address if it differs from the one shown.'
+          ? `You can continue now. ${hasDnsChallenge ? 'Visitors need the DNS record above.' : 'To get a certificate, create the DNS record above. Use your public IP address if it differs from the one shown.'}`
           : 'No change is needed if a router or load balancer forwards ports 80 and 443 to the swarm. Otherwise, use the DNS record above.'}
       </p>
     </div>
