@@ -1,0 +1,11 @@
+// An admin's yearly chores on an inherited swarm. Each checks its result as a client would.
+import { expect, test } from '../fixtures/inherited.ts'
+
+test.describe('on an inherited swarm', { tag: '@lab' }, () => {
+  test.describe.configure({ timeout: 900_000 })
+
+  test('connects through the bastion', async ({ inherited }) => {
+    const screen = await inherited.open('nodes')
+    await expect(screen.main).toContainText('node2')
+  })
+})
