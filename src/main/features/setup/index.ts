@@ -2,6 +2,7 @@
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
+import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
 import { setupHandlers } from './handlers.ts'
 import { createProbes } from './probe/createProbes.ts'
 import type { SetupDeps } from './setupDeps.ts'
@@ -19,7 +20,7 @@ interface SetupFeatureDeps extends Required<
 }
 
 export function createSetupFeature(
-  { deps, store, openHost, clusters, nodeConnections }: Core,
+  { deps, store, openHost, clusters, nodeConnections, transportDeps }: Core,
   { run, hostAccess, saveOverlayTest, identifyNode }: SetupFeatureDeps,
 ) {
   const setups = new SetupManager({
@@ -31,6 +32,7 @@ export function createSetupFeature(
     identifyNode,
     log: deps.log,
     openHost,
+    resolveRoute: (endpoint) => resolveSshRoute(endpoint, transportDeps),
     probes: createProbes({ now: Date.now }),
     clusters,
     nodeConnections,

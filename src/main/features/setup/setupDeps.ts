@@ -1,12 +1,13 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
+import type { Connection, SshEndpoint } from '../../../shared/model/connection.ts'
 import type { OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
+import type { RouteHop } from '../../core/ssh/sshRoute.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Secrets } from '../../core/store/secrets.ts'
 import type { Probes } from './probe/probes.ts'
@@ -17,6 +18,8 @@ export interface SetupDeps {
   readonly secrets: Secrets
   readonly log: Log
   readonly openHost: OpenHost
+  /** Returns all hops to a server, including those from the SSH config. */
+  readonly resolveRoute?: (endpoint: SshEndpoint) => Promise<readonly RouteHop[]>
   readonly probes: Probes
   readonly clusters: Pick<
     Clusters,

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
@@ -60,6 +60,16 @@ describe('a draft', () => {
       jump: [],
     })
     expect(store.secrets.get(owners.setup(id, null))).toBe('correct horse')
+  })
+
+  it('starts with the jump host that the SSH config names only for the manager', async () => {
+    const { setups, clusters } = await start()
+    mkdirSync(join(env.folder, '.ssh'))
+    writeFileSync(join(env.folder, '.ssh', 'config'), 'Host m1\n ProxyJump gate@edge:2222\n')
+    const endpoint: SshEndpoint = { kind: 'ssh', host: 'm1', socket: '/run/d.sock', ...password('ops', 'x') }
+    const saved = await clusters.add({ name: 'old', readOnly: false, endpoint })
+    const { choices } = await setups.create(saved.id)
+    expect(choices.shared.jump).toMatchObject([{ host: 'edge', port: 2222, user: 'gate' }])
   })
 
   it.each([

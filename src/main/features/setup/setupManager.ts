@@ -81,7 +81,10 @@ export class SetupManager {
   /** Uses the connection's SSH account as the default, because new servers usually have the same account. */
   async #withSshAccountOf({ id, endpoint }: Connection, document: SetupDocument): Promise<SetupDocument> {
     if (endpoint.kind !== 'ssh') return document
-    const { user, port, auth, jump } = endpoint
+    const { user, port, auth } = endpoint
+    // The SSH config may name jump hosts only for this server. For a saved jump host, it applies again anyway.
+    const route = endpoint.jump.length === 0 ? await this.#deps.resolveRoute?.(endpoint) : undefined
+    const jump = route?.slice(0, -1).map(({ hop }) => hop) ?? endpoint.jump
     const choices = { ...document.choices, shared: { user, port, auth, jump } }
     const { secrets } = this.#deps
     await secrets.saveAll(owners.setup(document.id, null), secrets.forEndpoint(id, endpoint))
