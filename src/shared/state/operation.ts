@@ -55,6 +55,8 @@ const advice = z.object({
   isFileStale: z.boolean().optional(),
   /** True if it applies whatever the outcome, so that it need not wait for the operation to succeed. */
   isImmediate: z.boolean().optional(),
+  /** True if the dialog waits until the user has promised to add the lines to the stack's file. */
+  mustConfirm: z.boolean().optional(),
 })
 export type Advice = z.infer<typeof advice>
 

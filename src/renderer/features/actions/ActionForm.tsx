@@ -161,6 +161,8 @@ function PreviewedForm(props: ActionFormProps) {
 
   const isPreviewPending = isDebouncing || !isCurrent
   const consent = useRiskConsent(preview, run.error)
+  const [willAddLines, setWillAddLines] = useState(false)
+  const asksForLines = !isLater && (preview?.advice?.some(({ mustConfirm }) => mustConfirm) ?? false)
   const refusal = omitRiskError(run.error) ?? ruleSaver.error ?? error
   const recheck = () => {
     run.reset()
@@ -225,6 +227,7 @@ function PreviewedForm(props: ActionFormProps) {
           ? isConsentMissing || isDebouncing || !isInputReady
           : isConsentMissing ||
             isPreviewPending ||
+            (asksForLines && !willAddLines) ||
             preview === null ||
             error !== null ||
             (isLater ? trigger.when === null || ruleSaver.placement.isBlocked : consent.isMissing)
@@ -262,8 +265,15 @@ function PreviewedForm(props: ActionFormProps) {
     >
       {!isFieldsFirst && content}
       {preview?.advice?.map((advice) => (
-        <AdviceText key={advice.text} {...advice} />
+        <AdviceText key={`${advice.text}${advice.yaml}`} {...advice} />
       ))}
+      {asksForLines && (
+        <Checkbox
+          label="I will add these lines to the stack’s file"
+          checked={willAddLines}
+          onChange={(event) => setWillAddLines(event.currentTarget.checked)}
+        />
+      )}
       {isLater && !isEditing && <TriggerPicker trigger={trigger} scaleTarget={scaleTarget} />}
       {isLater && ruleSaver.placement.field}
       {isLater && <AutoUpdateRiskNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}

@@ -83,6 +83,7 @@ export function mergePreviews(
     dataRisks: previews.flatMap((preview) => preview.dataRisks ?? []),
     outageRisks: previews.flatMap((preview) => preview.outageRisks ?? []),
     unattended: previews.flatMap((preview) => preview.unattended ?? []),
+    advice: previews.flatMap((preview) => preview.advice ?? []),
     ...(places.length === 0 ? {} : { places }),
     ...(files.length > 0 && {
       stackFile: {
