@@ -25,7 +25,7 @@ export type { FailedRun }
 export type { BackupTools } from './backupTools.ts'
 export type { HostSummaries } from './inventory/hostSummaries.ts'
 export type { StoredBackup } from './backupTypes.ts'
-export { acceptsPassword, type DatabaseCredentials } from './databases/databasePasswords.ts'
+export { acceptsPassword, type DatabaseCredentials } from '../../core/containers/databasePasswords.ts'
 export { restoreIntoNewVolume } from './restore/restoreNewVolume.ts'
 export { pinConstraints, serverFromSpec } from './restore/restorePlan.ts'
 export { chooseBackup, describeBackup, type BackupChoice } from './restore/chooseBackup.ts'

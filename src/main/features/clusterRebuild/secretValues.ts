@@ -1,50 +1,15 @@
 // Finds the value of each secret to restore. Also finds the database passwords that must be changed to
 // match those values.
-import { posix } from 'node:path'
 import { registryStack } from '../../../shared/apps/swarmRegistry.ts'
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { SavedSecret } from '../../../shared/state/clusterDefinition.ts'
 import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
+import { decodeSecret, findAccounts } from '../../core/containers/databaseAccounts.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { createRegistryCredentials, labelsOf, variablesOf } from '../apps/index.ts'
 import type { DatabaseCredentials } from '../backups/index.ts'
 import type { LiveSwarm } from '../stacks/index.ts'
-
-/**
- * The environment variables that define user accounts in the official database images. Each variable also has
- * a `_FILE` variant, which reads the value from a file.
- */
-const ACCOUNTS = [
-  { passwords: ['POSTGRES_PASSWORD'], users: ['POSTGRES_USER'], defaultUser: 'postgres' },
-  { passwords: ['MARIADB_ROOT_PASSWORD', 'MYSQL_ROOT_PASSWORD'], users: [], defaultUser: 'root' },
-  {
-    passwords: ['MARIADB_PASSWORD', 'MYSQL_PASSWORD'],
-    users: ['MARIADB_USER', 'MYSQL_USER'],
-    defaultUser: '',
-  },
-  { passwords: ['MONGO_INITDB_ROOT_PASSWORD'], users: ['MONGO_INITDB_ROOT_USERNAME'], defaultUser: '' },
-]
-
-/** Finds the database accounts whose password is in a secret. */
-function findAccounts(spec: RawSpec) {
-  if (databaseStorage(spec) === null) return []
-  const env = variablesOf(spec)
-  const mounted = (spec.TaskTemplate.ContainerSpec?.Secrets ?? []).map((each) => ({
-    secret: each.SecretName ?? '',
-    file: posix.resolve('/run/secrets', each.File?.Name ?? ''),
-  }))
-  const findSecret = (names: readonly string[]) =>
-    mounted.find(({ file }) =>
-      names.some((name) => env[`${name}_FILE`]?.replace(/^\/var\/run\//, '/run/') === file),
-    )
-  return ACCOUNTS.flatMap(({ passwords, users, defaultUser }) => {
-    const password = findSecret(passwords)
-    const user = users.map((name) => env[name]).find(Boolean) ?? defaultUser
-    return password === undefined ? [] : [{ ...password, user, userSecret: findSecret(users)?.secret ?? '' }]
-  })
-}
 
 export interface ChangedCredentials extends DatabaseCredentials {
   /** The path of the password file in the database's container. */
@@ -110,11 +75,7 @@ export async function resolveSecrets({
     values.set(name, value)
     if (value !== original) changedSecrets.add(name)
   }
-  // The database images read secret files with a shell, which drops trailing newlines. Do the same here.
-  const readText = (name: string): string =>
-    Buffer.from(values.get(name) ?? '', 'base64')
-      .toString()
-      .replace(/\n+$/, '')
+  const readText = (name: string): string => decodeSecret(values.get(name) ?? '')
   const findChangedCredentials = (spec: RawSpec): ChangedCredentials[] =>
     findAccounts(spec)
       .filter(({ secret }) => changedSecrets.has(secret))

@@ -7,7 +7,7 @@ import { FakeNode, type Exec, type ExecOutput } from '../../../../testing/backup
 import { fastForward } from '../../../../testing/fastForward.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
-import { acceptsPassword, findRejectedUsers } from './databasePasswords.ts'
+import { acceptsPassword, findRejectedUsers } from '../../../core/containers/databasePasswords.ts'
 import { loadDatabase, type Dump, type NewServer } from './loadDatabase.ts'
 
 const { signal } = new AbortController()

@@ -20,7 +20,11 @@ import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, loadError, startError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
-import { appendPasswordChanges, setMongoPassword, type DatabaseCredentials } from './databasePasswords.ts'
+import {
+  appendPasswordChanges,
+  setMongoPassword,
+  type DatabaseCredentials,
+} from '../../../core/containers/databasePasswords.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
 import { setDataFolderOwner } from './dataFolderOwner.ts'
 import { readImageConfig } from './readImageConfig.ts'

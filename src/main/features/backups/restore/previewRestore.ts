@@ -17,6 +17,7 @@ import {
 } from './restorePlan.ts'
 import { describeLostSettings } from '../databases/postgresSettings.ts'
 import { checkDiskSpace } from '../diskSpace.ts'
+import { keepsCurrentPassword } from './currentPasswords.ts'
 import type { BackupTools } from '../backupTools.ts'
 
 /** Throws the same errors as `planRestore`. */
@@ -57,7 +58,7 @@ export async function previewRestore(
         : `The backup will first be loaded into a hidden folder on ${share?.address ?? node.hostname}.`,
     server === null
       ? ''
-      : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup.${server.kind === 'postgres' ? ` The database will have the ${server.settings ? 'current' : 'default'} settings and access rules.` : ''}${backup.onlyDatabase === undefined ? '' : ` The backup contains only the database ${backup.onlyDatabase}.`}`,
+      : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup${plan.users.some(keepsCurrentPassword) ? ', except for the service’s own password' : ''}.${server.kind === 'postgres' ? ` The database will have the ${server.settings ? 'current' : 'default'} settings and access rules.` : ''}${backup.onlyDatabase === undefined ? '' : ` The backup contains only the database ${backup.onlyDatabase}.`}`,
   )
   const moveConsequences = [
     users.length === 0

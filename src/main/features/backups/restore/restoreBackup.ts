@@ -12,6 +12,7 @@ import {
   type RestoreAction,
   type RestorePlan,
 } from './restorePlan.ts'
+import { withCurrentPasswords } from './currentPasswords.ts'
 import { createLoginSteps } from './verifyLogins.ts'
 import { verifyServicesStep } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
@@ -35,7 +36,7 @@ export async function restoreBackup(
     .flatMap(({ id, name, mode }) =>
       mode.kind === 'replicated' ? [{ id, name, replicas: mode.replicas }] : [],
     )
-  const restore = new VolumeRestore(plan, stoppedServices, tools)
+  const restore = new VolumeRestore(await withCurrentPasswords(plan, context), stoppedServices, tools)
   const steps = [
     restore.loadStep(),
     ...(isInPlace

@@ -1,10 +1,18 @@
-// Sets new passwords in a restored database, and checks that the running server accepts them.
-import { AppError } from '../../../../shared/errors.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import { listRejectedUsers, LOGIN_SCRIPTS } from '../../../core/containers/databaseLogin.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
-import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
-import type { DatabaseKind } from './databaseImages.ts'
+// Sets the passwords of a database's accounts, and checks that the running server accepts them.
+import { z } from 'zod'
+import { serverArgs } from '../../../shared/databases/databaseCommand.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
+import { inspectContainer } from '../docker/api/containers.ts'
+import { execInContainer } from '../docker/containerExec.ts'
+import type { Engine } from '../docker/engine.ts'
+import { list, parseRecord } from '../docker/fieldSchemas.ts'
+import { listRejectedUsers, LOGIN_SCRIPTS, portVariables } from './databaseLogin.ts'
+
+interface DatabaseServer {
+  readonly container: string
+  readonly kind: DatabaseKind
+}
 
 export interface DatabaseCredentials {
   readonly user: string
@@ -60,12 +68,11 @@ export async function setMongoPassword(
 /** Tests a login to the database. `file` is the path of the password file inside the container. */
 export async function acceptsPassword(
   engine: Engine,
-  server: Omit<DatabaseContainer, 'name'>,
+  server: DatabaseServer,
   { user, file }: { readonly user: string; readonly file: string },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { clientEnv } = await inspectServer(engine, server, signal)
-  const env = [...clientEnv, `LOGIN_USER=${user}`, `LOGIN_FILE=${file}`]
+  const env = [...(await readPort(engine, server, signal)), `LOGIN_USER=${user}`, `LOGIN_FILE=${file}`]
   const command = ['sh', '-c', LOGIN_SCRIPTS[server.kind]]
   return (await execInContainer(engine, server.container, command, { signal, env })).code === 0
 }
@@ -73,9 +80,18 @@ export async function acceptsPassword(
 /** Lists the users whose password in the container's variables is rejected. Returns null if the server is not ready. */
 export async function findRejectedUsers(
   engine: Engine,
-  server: Omit<DatabaseContainer, 'name'>,
+  server: DatabaseServer,
   signal: AbortSignal,
 ): Promise<string[] | null> {
-  const { clientEnv: env } = await inspectServer(engine, server, signal)
-  return listRejectedUsers(engine, server, env, signal)
+  return listRejectedUsers(engine, server, await readPort(engine, server, signal), signal)
+}
+
+const containerRecord = z.object({
+  Config: z.object({ Env: list(z.string()), Entrypoint: list(z.string()), Cmd: list(z.string()) }),
+})
+
+async function readPort(engine: Engine, { container, kind }: DatabaseServer, signal: AbortSignal) {
+  const raw = await inspectContainer(engine, container, signal)
+  const { Env, Entrypoint, Cmd } = parseRecord(containerRecord, raw, 'a container').Config
+  return portVariables(kind, serverArgs([...Entrypoint, ...Cmd], Env), Env)
 }
