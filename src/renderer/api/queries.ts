@@ -166,6 +166,21 @@ export const auditQuery = (client: Client, connectionId: string | null, limit = 
       client.actions.audit(connectionId === null ? { limit } : { connectionId, limit, withShared }, {
         signal,
       }),
+    // A running action adds writes, by which Activity recognizes its events.
+    refetchInterval: ({ state }) =>
+      state.data?.some(({ outcome, writes }) => outcome === 'running' && writes !== undefined)
+        ? 2_000
+        : false,
+  })
+
+export const alertHistoryQuery = (
+  client: Client,
+  input: { connectionId: string; search: string; limit: number; until?: string | undefined },
+) =>
+  queryOptions({
+    queryKey: [...keys.connection(input.connectionId), 'alertHistory', input],
+    queryFn: ({ signal }) => client.alerts.history(input, { signal }),
+    refetchInterval: 30_000,
   })
 
 /** Reads the whole history, so it is not repeated after each change. The latest entries have their own queries. */

@@ -79,6 +79,7 @@ test.each([
   ['rule.change', 'rule switched off', 'Switched off the rule X'],
   ['rule.run', 'rule run manually', 'Started the rule X manually'],
   ['rule.followLabels', 'autoscaling by labels switched on', 'Turned on autoscaling by labels'],
+  ['terminal.open', 'command opened on node1', 'Ran a command in X on node1'],
   ['terminal.open', 'terminal opened on node1 as root', 'Used a terminal in X on node1 as root'],
   ['volume.editFile', 'edit /build and push $&.md on node1', 'Edited /build and push $&.md in X on node1'],
   ['webhook.change', 'turn off the webhook', 'Turned off the webhook'],

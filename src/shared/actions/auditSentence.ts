@@ -70,6 +70,7 @@ const PHRASES: ReadonlyArray<readonly [what: RegExp, text: RegExp, phrase: strin
   [/^service\.exec/, /(every|one) task/, '$& of @'],
   [/^volume\.relocate/, /the location/, '$& of @'],
   [/^volume\.mount|\.(\w+File|createFolder|upload|download)$/, /( on \S+)?$/, ' in @$1'],
+  [/^terminal\.open/, /^command opened/, 'run a command in @'],
   [/^terminal\.open/, /^(.+?) opened/, 'use a $1 in @'],
   [/^port\.forward/, /^(port \S+) opened at/, 'forward $1 of @ to'],
   [/^rule\.followLabels/, /^(.+) switched (\w+)/, 'turn $2 $1'],

@@ -99,7 +99,7 @@ it('gives each method these rules', () => {
       stacks.adapt stacks.compare stacks.revision terminals.read
     viewer, filtered by stack:
       services.list stacks.list stacks.removed sites.list secrets.list secrets.watch configs.list
-      configs.watch metrics.watch metrics.now volumes.read
+      configs.watch metrics.watch metrics.now alerts.history volumes.read
     viewer, filtered, any stack:
       automation.runs
     viewer, filtered, filtered by stack:

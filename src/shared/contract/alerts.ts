@@ -12,7 +12,7 @@ import {
   rulePreview,
 } from '../state/alert.ts'
 import { botToken } from '../state/channelEndpoint.ts'
-import { onConnection } from './cluster.ts'
+import { activitySearch, onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { toStackResources } from '../access/stackScope.ts'
 
@@ -30,6 +30,20 @@ export const alertsContract = {
       show: (all, scope) => all.filter((each) => scope.has(each.connectionId, alertResources(each))),
     },
   }),
+  /** A cluster's alerts of the last 400 days, newest first. `until` omits the alerts that were raised later. */
+  history: query(
+    onConnection.extend({
+      until: z.iso.datetime().optional(),
+      search: activitySearch,
+      limit: z.number().int().min(1).max(1000).default(200),
+    }),
+    z.array(alert),
+    {
+      stacks: {
+        show: (all, scope) => all.filter((each) => scope.has(each.connectionId, alertResources(each))),
+      },
+    },
+  ),
   /**
    * Emits the notification text whenever an alert opens or is resolved on any cluster except the demo.
    * `connectionId` is null for notices about this computer or Swarmdeck itself.

@@ -2,6 +2,10 @@
 import { z } from 'zod'
 import { toStackResources, serviceOfTask, type StackResources } from '../access/stackScope.ts'
 
+/** A change that Docker accepted. `type` and `action` are those of its event, and `object` is an ID or a name. */
+const swarmWrite = z.object({ at: z.number(), type: z.string(), action: z.string(), object: z.string() })
+export type SwarmWrite = z.infer<typeof swarmWrite>
+
 export const auditEntry = z.object({
   id: z.number().int(),
   at: z.iso.datetime(),
@@ -30,12 +34,14 @@ export const auditEntry = z.object({
     'stopped',
   ]),
   detail: z.string(),
+  /** Missing if the entry is not an action, or is from an earlier release. */
+  writes: z.array(swarmWrite).optional(),
   /** The always-on host's name, if the entry is from its log. Set only in the desktop window. */
   host: z.string().optional(),
 })
 export type AuditEntry = z.infer<typeof auditEntry>
 
-export const searchedFields = auditEntry.omit({ id: true, at: true, connectionName: true })
+export const searchedFields = auditEntry.omit({ id: true, at: true, connectionName: true, writes: true })
 export type SearchedEntry = z.infer<typeof searchedFields>
 
 /** A stack-scoped token can see the entry only if it has access to these resources. */

@@ -1,6 +1,7 @@
 // The wording of Activity's rows. The filter searches the same wording, in the page and in the stored history.
 import { toAuditSentence } from '../actions/auditSentence.ts'
 import type { SearchedEntry } from '../model/audit.ts'
+import type { Alert } from './alert.ts'
 import type { SwarmEvent } from './cluster.ts'
 
 /** Turns an event's stored text, such as `removed`, into the rest of a sentence that starts with the object's name. */
@@ -8,6 +9,10 @@ export const toEventPredicate = (text: string): string =>
   text
     .replace(/^(?=(?:created|updated|removed|scaled|rolled back|set to|paused|promoted|demoted)\b)/, 'was ')
     .replace(/^image set to/, 'was updated to')
+    .replaceAll(/\b(secret|config)s\.(\S+) set to [^,;]*(?:, \S*:\S*, \d+)?/g, '$1 $2 added')
+    .replaceAll(/(?<=: |, )(secret|config|network|port|volume)s\./g, '$1 ')
+    .replaceAll(/(?<=: |, )environment\./g, 'variable ')
+    .replaceAll(/(?<=: |, )(?:deploy\.)?labels\./g, 'label ')
     .replace(/^(?=\d+ \w+ (?:created|updated|removed))/, 'changed: ')
 
 /** For example, `by ada`, `by ci (API or CLI)` or `by a rule on node1`. */
@@ -39,6 +44,8 @@ export function createActivityMatcher(filter = '') {
       hasWords(
         [actorName, toEventPredicate(text), type, author && formatActor(author, via), ...changes].join(' '),
       ),
+    hasAlert: ({ text, ruleName, link }: Alert): boolean =>
+      hasWords(`alert: ${text} ${ruleName} ${link?.name ?? ''}`),
     hasEntry: (entry: SearchedEntry): boolean => {
       const { who, via, host, target, text, command, detail } = entry
       const stored = `${formatActor(who, via, host)} ${target} ${text} ${command ?? ''} ${detail}`

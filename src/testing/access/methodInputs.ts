@@ -338,6 +338,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     problems: { watch: [target], mute: [{ ...target, ids: [], until: null }] },
     alerts: {
       watch: [target],
+      history: [target],
       news: [undefined],
       rules: [undefined],
       preview: [{ connectionId, rule: alertRule }],

@@ -7,10 +7,14 @@ import {
   searchedFields,
   type AuditEntry,
   type SearchedEntry,
+  type SwarmWrite,
 } from '../../../shared/model/audit.ts'
 import type { Log } from '../deps.ts'
 import { withStoreErrors } from './database.ts'
 import { createInstanceId, hasInstanceExited } from './processInstance.ts'
+
+/** Limits the size of an entry. The events of further writes get their own rows in Activity. */
+const MAX_WRITES = 1000
 
 const failureNote = z.object({
   /** The operation's title. */
@@ -32,6 +36,8 @@ export interface AuditLog {
    * must not block the action.
    */
   add(entry: Omit<AuditEntry, 'id' | 'at'>): number
+  /** Adds a write to an action that was added with `writes`. Never throws. */
+  addWrite(id: number, write: SwarmWrite): void
   /** Records the outcome. Never throws. */
   settle(id: number, outcome: AuditEntry['outcome'], detail: string): void
   /** Newest first. `before` is the ID of the last entry on the previous page. */
@@ -70,9 +76,11 @@ const row = z
     command: z.string().nullable(),
     outcome: z.string(),
     detail: z.string(),
+    writes: z.string().nullable(),
   })
-  .transform(({ connection_id, connection_name, ...rest }) => ({
+  .transform(({ connection_id, connection_name, writes, ...rest }) => ({
     ...rest,
+    ...(writes !== null && { writes: auditEntry.shape.writes.parse(JSON.parse(writes)) }),
     connectionId: connection_id,
     connectionName: connection_name,
   }))
@@ -97,8 +105,8 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
         const { lastInsertRowid } = database
           .prepare(
             `INSERT INTO audit
-               (at, connection_id, connection_name, who, via, what, target, text, command, outcome, detail, program)
-             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+               (at, connection_id, connection_name, who, via, what, target, text, command, outcome, detail, program, writes)
+             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
           )
           .run(
             new Date().toISOString(),
@@ -113,9 +121,20 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
             entry.outcome,
             entry.detail,
             instanceId,
+            entry.writes ? JSON.stringify(entry.writes) : null,
           )
         return Number(lastInsertRowid)
       }),
+    addWrite: (id, swarmWrite) => {
+      write('its change', () =>
+        Number(
+          database
+            .prepare(`UPDATE audit SET writes = json_insert(writes, '$[#]', json(?))
+               WHERE id = ? AND json_array_length(writes) < ${MAX_WRITES}`)
+            .run(JSON.stringify(swarmWrite), id).changes,
+        ),
+      )
+    },
     settle: (id, outcome, detail) => {
       write('its outcome', () =>
         Number(

@@ -46,7 +46,7 @@ test('rejects a database that a newer release has just migrated', () => {
 function createWithAuditEntries(count: number): DatabaseSync {
   const database = openDatabase(folder)
   database.exec(`WITH RECURSIVE ids (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM ids WHERE id < ${count})
-    INSERT INTO audit SELECT id, '', NULL, '', '', '', '', '', 'entry ' || id || '.', NULL, 'done', '', NULL FROM ids`)
+    INSERT INTO audit SELECT id, '', NULL, '', '', '', '', '', 'entry ' || id || '.', NULL, 'done', '', NULL, NULL FROM ids`)
   return database
 }
 

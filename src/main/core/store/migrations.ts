@@ -394,6 +394,15 @@ const steps: ReadonlyArray<string | ((database: DatabaseSync) => void)> = [
     PRIMARY KEY (day, swarm_id, site)
   ) STRICT;
   `,
+  // An action's changes to swarm objects, and indexes for alerts, which are now kept for 400 days.
+  (database) => {
+    if (!database.prepare(`SELECT 1 FROM pragma_table_info('audit') WHERE name = 'writes'`).get())
+      database.exec('ALTER TABLE audit ADD COLUMN writes TEXT')
+    database.exec(`
+      CREATE INDEX IF NOT EXISTS alerts_by_start ON alerts (since);
+      CREATE INDEX IF NOT EXISTS alerts_by_end ON alerts (ended_at);
+    `)
+  },
 ]
 
 /** The version this release writes. */

@@ -8,6 +8,7 @@ import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { MAX_EXITS, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { toExitEvent } from './exitEvent.ts'
+import { isHelperEvent } from './temporaryEvents.ts'
 
 /** `name` limits the result to one service, node or other object. `since` is a Unix time in milliseconds. */
 export interface ActivityFilter {
@@ -253,7 +254,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
         for (const row of rows) {
           if (events.length >= limit) break
           const event = eventRow.parse(row)
-          if (matches(event)) events.unshift(event)
+          // Earlier releases stored the events of temporary services.
+          if (!isHelperEvent(event) && matches(event)) events.unshift(event)
         }
         const oldest = events[0]
         const from = events.length < limit || oldest === undefined ? since : Date.parse(oldest.at)

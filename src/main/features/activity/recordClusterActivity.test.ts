@@ -124,6 +124,22 @@ it('records the changes of an external update without secrets, and skips no-op u
   expect(JSON.stringify(listed())).not.toMatch(/hunter/)
 })
 
+it('skips temporary services, but not a service with a similar name', async () => {
+  link.connect()
+  await waitUntilWatched()
+  const temporary = ['swarmdeck-backup-0123456789ab', 'swarmdeck-network-test-mesh', 'read_web-run-0123abcd']
+  const others = ['swarmdeck-backup-nightly', 'tests-run-0123abcd']
+  for (const name of [...temporary, ...others]) fake.emit(event('remove', { name }, 'service', name))
+  const listRemoved = () => store.list(swarm.ID, { limit: 100, matches: ({ action }) => action === 'remove' })
+  await eventually(() =>
+    expect(
+      listRemoved()
+        .map(({ actorName }) => actorName)
+        .sort(),
+    ).toEqual(others),
+  )
+})
+
 it('catches up after downtime, from Docker events and from the current state', async () => {
   link.connect()
   await waitUntilWatched()

@@ -14,6 +14,7 @@ import { eventId } from '../../core/state/records/eventRecord.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { ActivityStore, NewExits } from './activityStore.ts'
 import { formatImageChange, describeNodeChanges, describeServiceChanges } from './describeChanges.ts'
+import { isHelperEvent, isOneOffEvent } from './temporaryEvents.ts'
 
 export interface RecorderDeps {
   readonly store: ActivityStore
@@ -52,11 +53,6 @@ const MAX_DIFFED_OBJECTS = 200
 const MAX_INSPECTED_CONTAINERS = 5
 const OUT_OF_MEMORY = { why: 'Out of memory', cause: 'outOfMemory' } as const
 const INSPECT_TIMEOUT_MS = 5_000
-/**
- * Matches the temporary service and network that the network test creates. Their events are skipped, because
- * the test itself is already recorded.
- */
-const NETWORK_TEST_NAME = /^swarmdeck-(verify-[0-9a-f]{8}|network-test)$/
 
 /** @returns a function that stops recording and writes the pending exits */
 export function recordClusterActivity({
@@ -90,7 +86,7 @@ export function recordClusterActivity({
     const recorded = store.add(
       swarmId,
       events
-        .filter(({ actorName }) => !NETWORK_TEST_NAME.test(actorName))
+        .filter((event) => !isHelperEvent(event) && !isOneOffEvent(event, feed.state))
         .map((event) => toStoredEvent(withNodeName(event), clockSkewMs())),
     )
     if (recorded.length > 0) notify(recorded)

@@ -26,6 +26,25 @@ it('reads the rule ID from the key of a stored alert', () => {
   expect(store.listRecent('c1')).toMatchObject([{ ruleId: 'node' }])
 })
 
+it('keeps ended alerts for 400 days, and finds them by time and content', () => {
+  const database = openMemoryDatabase()
+  database.exec(ADD_CONNECTION)
+  const store = createAlertStore(database)
+  const day = (number: number) => number * 86_400_000
+  const details = { ruleName: 'Down', severity: 'critical', because: null, remedy: null, link: null } as const
+  for (const number of [0, 5, 100, 403])
+    store.resolve(
+      store.create('c1', 'node n', { ...details, text: `${number}` }, day(number)),
+      day(number),
+      true,
+    )
+  const search = (filter: Partial<Parameters<AlertStore['search']>[1]>) =>
+    store.search('c1', { limit: 9, matches: () => true, ...filter }).map(({ text }) => text)
+  expect(search({})).toEqual(['403', '100', '5'])
+  expect(search({ until: new Date(day(100)).toISOString(), limit: 1 })).toEqual(['100'])
+  expect(search({ matches: ({ text }) => text === '5', limit: 1 })).toEqual(['5'])
+})
+
 it.each([
   ['unchanged', {}, 24],
   ['renamed', { name: 'Mine' }, 0],

@@ -75,6 +75,12 @@ export interface StoredAlert {
   readonly isUnconfirmed?: boolean | undefined
 }
 
+interface AlertFilter {
+  readonly until?: string | undefined
+  readonly limit: number
+  readonly matches: (alert: Alert) => boolean
+}
+
 export interface AlertStore {
   settings(): AlertSettings
   updateSettings(update: (before: AlertSettings) => AlertSettings): void
@@ -91,6 +97,8 @@ export interface AlertStore {
   listRecent(connectionId: string): Alert[]
   /** Alerts that were firing at any time after `since`, oldest first. */
   listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
+  /** A cluster's alerts that began until `until` and pass `matches`, newest first. */
+  search(connectionId: string, filter: AlertFilter): Alert[]
   /** Returns one rule's alerts that have a higher ID or a later start time than `cursor`, oldest first. */
   listAfter(connectionId: string, ruleId: string, cursor: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Counts the firing alerts that are not muted. */
@@ -160,8 +168,16 @@ const row = z
 
 /** An SQL condition that matches one cluster's alerts. NO_CLUSTER (an empty string) is stored as NULL. */
 const OF_CLUSTER = "connection_id IS nullif(?, '')"
+/** With a plain OR, SQLite would read the whole table. A `+` before a column keeps it from choosing another index. */
+const OPEN_OR_ENDED_AFTER =
+  'id IN (SELECT id FROM alerts WHERE ended_at IS NULL UNION ALL SELECT id FROM alerts WHERE ended_at > ?)'
 const MAX_RESOLVED_ALERTS = 200
-const RETENTION_DAYS = 30
+/** Reads only the end of an index, however many alerts a cluster has. */
+const LATEST_RESOLVED = `SELECT id FROM (SELECT id FROM alerts
+  WHERE ${OF_CLUSTER} AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS})`
+const RETENTION_DAYS = 400
+/** An alert that ended longer ago is no longer announced as resolved. */
+const RESOLVE_WITHIN_MS = 30 * DAY_MS
 
 const toIso = (time: number): string => new Date(time).toISOString()
 
@@ -257,16 +273,30 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
           connectionId,
         ),
         ...read(
-          `(connection_id = ? OR connection_id IS NULL) AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS}`,
+          `id IN (${LATEST_RESOLVED} UNION ALL ${LATEST_RESOLVED}) ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS}`,
           connectionId,
+          NO_CLUSTER,
         ),
       ]),
     listHistory: (connectionId, since) =>
-      read(`${OF_CLUSTER} AND (ended_at IS NULL OR ended_at > ?) ORDER BY id`, connectionId, since),
+      read(`${OPEN_OR_ENDED_AFTER} AND +${OF_CLUSTER} ORDER BY id`, since, connectionId),
+    search: (connectionId, { until, limit, matches }) =>
+      withStoreErrors('read the alerts', () =>
+        database
+          .prepare(
+            `SELECT * FROM alerts INDEXED BY alerts_by_start WHERE ${OF_CLUSTER} AND since <= ? ORDER BY since DESC`,
+          )
+          .iterate(connectionId, until === undefined ? '9' : toIso(Date.parse(until)))
+          .map((each): Alert => row.parse(each).alert)
+          .filter(matches)
+          .take(limit)
+          .toArray(),
+      ),
     listAfter: (connectionId, ruleId, { id, since }) =>
       alerts(
         read(
-          "(connection_id = ? OR connection_id IS NULL) AND instr(key || ' ', ?) = 1 AND (id > ? OR since > ?) ORDER BY id",
+          `(+connection_id = ? OR +connection_id IS NULL) AND instr(key || ' ', ?) = 1
+           AND id IN (SELECT id FROM alerts WHERE id > ? UNION ALL SELECT id FROM alerts WHERE since > ?) ORDER BY id`,
           connectionId,
           `${ruleId} `,
           id,
@@ -288,8 +318,9 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
     listChangedSince: (time) =>
       alerts(
         read(
-          `(since > ? AND ended_at IS NULL AND document ->> 'heldUntil' IS NULL)
-           OR document ->> 'resolvedAt' > ? ORDER BY id`,
+          `${OPEN_OR_ENDED_AFTER} AND (since > ? AND ended_at IS NULL AND document ->> 'heldUntil' IS NULL
+           OR document ->> 'resolvedAt' > ?) ORDER BY id`,
+          toIso(Date.parse(time) - RESOLVE_WITHIN_MS),
           time,
           time,
         ),

@@ -1,7 +1,8 @@
 import { mayReadChannelCommands } from '../../../shared/contract/alerts.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ChannelDraft } from '../../../shared/state/alert.ts'
+import { createActivityMatcher } from '../../../shared/state/activityText.ts'
+import { alertResources, type Alert, type ChannelDraft } from '../../../shared/state/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { upsertRule, type AlertStore } from './alertStore.ts'
@@ -30,6 +31,13 @@ export const alertsHandlers = (
   }
   return {
     watch: ({ connectionId }, { signal }) => alerts.watch(connectionId, signal),
+    history: async ({ connectionId, search, ...filter }, { caller: { access } }) => {
+      const { hasAlert } = createActivityMatcher(search)
+      // Other stacks' alerts must not use up the limit.
+      const matches = (each: Alert): boolean =>
+        hasAlert(each) && (access?.stacks?.has(connectionId, alertResources(each)) ?? true)
+      return alertStore.search(connectionId, { ...filter, matches })
+    },
     news: (_, { signal }) => alerts.watchNotifications(signal),
     rules: async () => alerts.rules(),
     preview: async ({ connectionId, rule }, { signal }) => {

@@ -9,10 +9,12 @@ import {
 } from '../../../shared/actions/index.ts'
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
+import type { SwarmWrite } from '../../../shared/model/audit.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
+import { trackWrites } from '../../core/docker/trackWrites.ts'
 import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
@@ -68,6 +70,12 @@ interface ActiveOperation extends Cleanup {
   readonly user: string
 }
 
+/** An action's audit entry is added when Docker has accepted it. `writes` holds the changes until then. */
+interface AuditTrail {
+  id?: number
+  readonly writes: SwarmWrite[]
+}
+
 export class Operations {
   readonly undoGuard: UndoGuard
   readonly #deps: OperationsDeps
@@ -103,10 +111,21 @@ export class Operations {
     if (work.signal.aborted) throw createShutdownError()
     const { title } = getActionLabels(withoutSecrets(action))
     const clusterName = clusters.connection(connectionId).name
-    return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller, undoes))
+    const trail: AuditTrail = { writes: [] }
+    const onWrite = (write: SwarmWrite): void =>
+      trail.id === undefined ? void trail.writes.push(write) : this.#deps.audit.addWrite(trail.id, write)
+    return work.track({ title, clusterName }, () =>
+      trackWrites(onWrite, () => this.#run(connectionId, action, caller, trail, undoes)),
+    )
   }
 
-  async #run(connectionId: string, action: Action, caller: Caller, undoes?: string): Promise<Operation> {
+  async #run(
+    connectionId: string,
+    action: Action,
+    caller: Caller,
+    trail: AuditTrail,
+    undoes?: string,
+  ): Promise<Operation> {
     const { clusters, tools, log, work } = this.#deps
     const { name, readOnly } = clusters.connection(connectionId)
     const record = (
@@ -116,7 +135,7 @@ export class Operations {
       commands: readonly string[] = commandLine(maskForAudit(auditedAction)),
     ): number => {
       const description = getActionLabels(auditedAction)
-      return this.#deps.audit.add({
+      trail.id = this.#deps.audit.add({
         connectionId,
         connectionName: name,
         who: caller.user,
@@ -127,7 +146,9 @@ export class Operations {
         command: commands.join('\n') || null,
         outcome,
         detail,
+        writes: trail.writes,
       })
+      return trail.id
     }
     // Closing a page must not cancel a request that was already sent to Docker. The request is canceled only
     // if it times out or Swarmdeck shuts down.

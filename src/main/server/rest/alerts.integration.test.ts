@@ -38,6 +38,8 @@ it('shows a failed rule in the alerts and metrics of its own stack, and of no ot
     (await request(`/api/alerts?state=${state}`)).json?.['data']
   const failed = expect.objectContaining({ link: { kind: 'rule', id, name: 'Scale up' } })
   await expect.poll(() => alertsOf(asShop, 'open'), { timeout: 50_000, interval: 500 }).toContainEqual(failed)
+  expect((await asShop('/api/alerts/history?search=scale&limit=1')).json?.['data']).toEqual([failed])
+  expect((await asOther('/api/alerts/history')).json?.['data']).toEqual([])
   expect(await alertsOf(asShop, 'resolved')).not.toContainEqual(failed)
   expect(await asShop('/api/alerts?state=loud')).toMatchObject({ status: 400, json: { field: 'state' } })
   expect((await asShop('/metrics')).text).toMatch(

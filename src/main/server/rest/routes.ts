@@ -41,6 +41,7 @@ export const routes: readonly Route[] = [
   route('DELETE', '/api/people/:person', 'Revoke a token', call('people', 'revoke')),
 
   route('GET', '/api/alerts', 'List alerts', alerts.list),
+  route('GET', '/api/alerts/history', 'Search the alerts of the last 400 days', call('alerts', 'history')),
   route('GET', '/api/alerts/rules', 'List alert rules', call('alerts', 'rules', { pick: 'rules' })),
 
   route('GET', '/api/automation', 'List automation rules', call('automation', 'watch', { pick: 'rules' })),

@@ -7,7 +7,7 @@ import { useSearchParams } from 'react-router'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { activitySearchQuery, auditQuery } from '../../api/queries.ts'
+import { activitySearchQuery, alertHistoryQuery, auditQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { Timeline } from './Timeline.tsx'
@@ -62,6 +62,7 @@ export function ActivityList({
     enabled: search !== '' || until !== undefined,
   })
   const found = older.data
+  const alerts = useQuery(alertHistoryQuery(useClient(), { connectionId, search, limit, until }))
   const host = useClusterHost(connectionId)
   const { refetch } = audit
   useEffect(() => {
@@ -78,16 +79,23 @@ export function ActivityList({
       [...byId.values()],
       show,
       filterText,
+      alerts.data,
     )
     return service === undefined ? all : filterByService(all, service.name, service.stack)
-  }, [events, entries, found, show, filterText, service, until])
+  }, [events, entries, found, alerts.data, show, filterText, service, until])
   const isLoading =
-    (events === null && error === null) || audit.isPending || search !== wanted || older.isLoading
-  const failed = [audit, older].find(({ isError }) => isError)
+    (events === null && error === null) ||
+    audit.isPending ||
+    search !== wanted ||
+    older.isLoading ||
+    alerts.isPending
+  const failed = [audit, older, alerts].find(({ isError }) => isError)
   const hasFailed = failed !== undefined || (events === null && error !== null && show !== 'deeds')
   const loaded =
     filterText.trim() === '' && until === undefined ? [events, entries] : [found?.events, found?.entries]
-  const hasMore = loaded.some((each) => (each?.length ?? 0) >= limit)
+  const hasMore = (show === 'alerts' ? [alerts.data] : [...loaded, alerts.data]).some(
+    (each) => (each?.length ?? 0) >= limit,
+  )
   return (
     <>
       <HostNotice subject="actions" connectionId={connectionId} inset />
@@ -97,7 +105,7 @@ export function ActivityList({
       {failed !== undefined && (
         <ErrorNotice
           error={errorData(failed.error)}
-          title="Could not load the audit log."
+          title={`Could not load the ${failed === alerts ? 'alerts' : 'audit log'}.`}
           onRetry={() => void failed.refetch()}
         />
       )}
@@ -117,7 +125,7 @@ export function ActivityList({
               Show older activity
             </Button>
           ) : (
-            service === undefined && 'To find older activity, add words to the filter.'
+            service === undefined && 'To find older activity, choose a date or add words to the filter.'
           )}
         </div>
       )}

@@ -1,11 +1,11 @@
-// The cluster's activity, filtered by type and text.
+// The cluster's activity, filtered by type, text and date.
 import { Button, SegmentedControl, TextInput } from '@mantine/core'
-import { IconSearch, IconX } from '@tabler/icons-react'
+import { IconSearch } from '@tabler/icons-react'
 import { useSearchParams } from 'react-router'
 import { useConnectionId } from '../../api/clusterHooks.ts'
-import { formatExact } from '../../ui/format.ts'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ActivityList } from './ActivityList.tsx'
+import { DateField } from './DateField.tsx'
 import type { TimelineFilter } from './timeline.ts'
 import page from './ActivityPage.module.css'
 
@@ -13,6 +13,7 @@ const typeOptions: readonly { readonly value: TimelineFilter; readonly label: st
   { value: 'all', label: 'All' },
   { value: 'events', label: 'Cluster events' },
   { value: 'deeds', label: 'Swarmdeck actions' },
+  { value: 'alerts', label: 'Alerts' },
 ]
 
 export function ActivityPage() {
@@ -49,16 +50,7 @@ export function ActivityPage() {
           onChange={(value) => setParam('show', value)}
           data={typeOptions.map((each) => ({ ...each }))}
         />
-        {until !== undefined && (
-          <Button
-            variant="default"
-            title="Show the latest activity"
-            rightSection={<IconX size={14} aria-hidden />}
-            onClick={() => setParam('until', '')}
-          >
-            Until {formatExact(until)}
-          </Button>
-        )}
+        <DateField until={until} onChange={(at) => setParam('until', at === null ? '' : String(at))} />
       </div>
       <div className={page.days}>
         <ActivityList
@@ -80,7 +72,7 @@ export function ActivityPage() {
               }
             >
               {isFiltered
-                ? 'No cluster event or Swarmdeck action matches the filter.'
+                ? 'No cluster event, Swarmdeck action or alert matches the filter.'
                 : 'Swarmdeck records activity only while connected to the cluster.'}
             </EmptyState>
           }

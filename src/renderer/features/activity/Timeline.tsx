@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
 import { useClusterSelect, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
+import { AlertRow } from './AlertRow.tsx'
 import { AuditRow } from './AuditRow.tsx'
 import { EventRow } from './EventRow.tsx'
 import { groupByDay, type TimelineEntry } from './timeline.ts'
@@ -75,7 +76,7 @@ export function useTimelineRows(entries: readonly TimelineEntry[]): readonly Tim
 }
 
 export const keyOf = (item: TimelineEntry): string | number =>
-  item.kind === 'event' ? item.event.id : item.entry.id
+  item.kind === 'event' ? item.event.id : item.kind === 'deed' ? item.entry.id : `alert ${item.alert.id}`
 
 interface TimelineItemProps {
   readonly row: TimelineRow
@@ -92,6 +93,8 @@ export function TimelineItem({ row: { head, details }, connectionId, isCurrent =
   ) =>
     item.kind === 'event' ? (
       <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...rowProps} />
+    ) : item.kind === 'alert' ? (
+      <AlertRow alert={item.alert} at={item.at} />
     ) : (
       <AuditRow key={item.entry.id} entry={item.entry} {...rowProps} />
     )

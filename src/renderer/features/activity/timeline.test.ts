@@ -68,12 +68,9 @@ test('a service has its own changes and those of its stack', () => {
     { ...early, id: 'node', type: 'node' as const },
   ]
   const filtered = filterByService(buildTimeline(events, [auditEntry, ...others], 'all', ''), 'web', 'shop')
-  expect(filtered.map((each) => (each.kind === 'event' ? each.event.id : each.entry.id))).toEqual([
-    1,
-    2,
-    'e1',
-    'exit',
-  ])
+  expect(
+    filtered.map((each) => (each.kind === 'event' ? each.event.id : each.kind === 'deed' && each.entry.id)),
+  ).toEqual([1, 2, 'e1', 'exit'])
 })
 
 test('recent days are labeled Today and Yesterday', () => {

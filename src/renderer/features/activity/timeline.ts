@@ -1,13 +1,22 @@
-// Merges cluster events and audit entries into one timeline.
+// Merges cluster events, audit entries and alerts into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
+import type { Alert } from '../../../shared/state/alert.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { createActivityMatcher } from '../../../shared/state/activityText.ts'
+import { findOwners } from './eventOwners.ts'
 
 export type TimelineEntry =
-  | { readonly kind: 'event'; readonly at: string; readonly event: SwarmEvent }
+  | {
+      readonly kind: 'event'
+      readonly at: string
+      readonly event: SwarmEvent
+      /** The audit entry of the action that caused the event. */
+      readonly ownerId?: number | undefined
+    }
   | { readonly kind: 'deed'; readonly at: string; readonly entry: AuditEntry }
+  | { readonly kind: 'alert'; readonly at: string; readonly alert: Alert }
 
-export type TimelineFilter = 'all' | 'events' | 'deeds'
+export type TimelineFilter = 'all' | 'events' | 'deeds' | 'alerts'
 
 export interface Day<Row> {
   /** The heading, such as `Today` or `Friday, 20 November 2026`. */
@@ -32,15 +41,27 @@ export function buildTimeline(
   entries: readonly AuditEntry[],
   show: TimelineFilter,
   filterText: string,
+  alerts: readonly Alert[] = [],
 ): readonly TimelineEntry[] {
-  const { hasEvent, hasEntry } = createActivityMatcher(filterText)
+  const { hasEvent, hasEntry, hasAlert } = createActivityMatcher(filterText)
+  const owners = findOwners(events, entries)
+  const shows = (type: TimelineFilter): boolean => show === 'all' || show === type
+  const matching = shows('events') ? events.filter(hasEvent) : []
+  // Without its action, an event would look like a change from outside.
+  const causes = new Set(matching.map(({ id }) => owners.get(id)))
   const all: TimelineEntry[] = [
-    ...(show === 'deeds'
-      ? []
-      : events.filter(hasEvent).map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
-    ...(show === 'events'
-      ? []
-      : entries.filter(hasEntry).map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
+    ...matching.map((event): TimelineEntry => ({
+      kind: 'event',
+      at: event.at,
+      event,
+      ownerId: owners.get(event.id)?.id,
+    })),
+    ...(shows('deeds') ? entries : [])
+      .filter((entry) => causes.has(entry) || hasEntry(entry))
+      .map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry })),
+    ...(shows('alerts') ? alerts : [])
+      .filter(hasAlert)
+      .map((alert): TimelineEntry => ({ kind: 'alert', at: alert.period?.from ?? alert.since, alert })),
   ]
   return all.sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
@@ -49,19 +70,25 @@ export function buildTimeline(
  * Keeps the entries about the service or its stack. Also keeps the entries that mark periods in which no
  * events were recorded.
  */
-export const filterByService = (
+export function filterByService(
   all: readonly TimelineEntry[],
   name: string,
   stack: string | null,
-): readonly TimelineEntry[] =>
-  all.filter((item) => {
-    if (item.kind === 'event') {
-      const { type, actorName } = item.event
-      return type === 'record' || ((type === 'service' || type === 'task') && actorName === name)
-    }
-    const { what, target } = item.entry
-    return (what.startsWith('service.') && target === name) || (what.startsWith('stack.') && target === stack)
+): readonly TimelineEntry[] {
+  const isOwnEvent = ({ type, actorName }: SwarmEvent): boolean =>
+    type === 'record' || ((type === 'service' || type === 'task') && actorName === name)
+  const causes = new Set(all.map((item) => item.kind === 'event' && isOwnEvent(item.event) && item.ownerId))
+  return all.filter((item) => {
+    if (item.kind === 'event') return isOwnEvent(item.event)
+    if (item.kind === 'alert') return item.alert.link?.kind === 'service' && item.alert.link.name === name
+    const { id, what, target } = item.entry
+    return (
+      causes.has(id) ||
+      (what.startsWith('service.') && target === name) ||
+      (what.startsWith('stack.') && target === stack)
+    )
   })
+}
 
 /** The time of the change that the URL links to, in Unix milliseconds. */
 export function getLinkedTime(params: URLSearchParams): number | null {

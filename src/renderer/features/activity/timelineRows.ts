@@ -1,7 +1,7 @@
-// Groups the events of one deploy into a single row. A deploy emits events for each service, config and
-// network, and for the start and end of each update.
+// Gives each action one row with its own events. The events of a deploy from outside also share a row.
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
+import { isUpdateResult } from './eventOwners.ts'
 import type { TimelineEntry } from './timeline.ts'
 
 export interface TimelineRow {
@@ -11,12 +11,11 @@ export interface TimelineRow {
   readonly details: readonly TimelineEntry[]
 }
 
-type EntryGroup = [TimelineEntry, ...TimelineEntry[]]
+type EventEntry = Extract<TimelineEntry, { kind: 'event' }>
+type EventGroup = [EventEntry, ...EventEntry[]]
 
-/** The maximum gap between two events of the same deploy. */
-const GROUP_WINDOW_MS = 60_000
-/** A saved edit updates its service, then adds its revision, then its audit entry, all within this time. */
-const SAVE_WINDOW_MS = 5_000
+/** The maximum gap between two changes of the same deploy. */
+const GROUP_WINDOW_MS = 10_000
 
 /**
  * @param all the timeline entries, newest first
@@ -26,31 +25,46 @@ export function buildTimelineRows(
   all: readonly TimelineEntry[],
   stacks: ReadonlySet<string>,
 ): readonly TimelineRow[] {
-  const latest = new Map<string, EntryGroup>()
-  const groups: EntryGroup[] = []
-  for (const item of all.toReversed()) {
-    const subject = subjectOf(item, stacks)
-    const last = subject === null ? undefined : latest.get(subject)
-    if (last !== undefined && belongsToGroup(item, last)) {
-      last.push(item)
-      continue
-    }
-    const group: EntryGroup = [item]
-    groups.push(group)
-    if (subject !== null) latest.set(subject, group)
-  }
-  return groups.map((group) => rowOf(group, stacks)).sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
+  const actions = new Set(all.map((item) => item.kind === 'deed' && item.entry.id))
+  const events = Map.groupBy(
+    all.filter((item) => item.kind === 'event'),
+    ({ ownerId }) => (ownerId !== undefined && actions.has(ownerId) ? ownerId : null),
+  )
+  return [
+    ...all.flatMap((head): TimelineRow[] =>
+      head.kind === 'event'
+        ? []
+        : [{ at: head.at, head, details: (head.kind === 'deed' && events.get(head.entry.id)) || [] }],
+    ),
+    ...groupEvents(events.get(null) ?? [], stacks).map((group) => rowOf(group, stacks)),
+  ].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
-/** The stack or service to group an entry by, or null if it is never grouped. */
-function subjectOf(item: TimelineEntry, stacks: ReadonlySet<string>): string | null {
-  if (item.kind === 'deed') {
-    const { what: actionKind, target } = item.entry
-    if (actionKind.startsWith('stack.')) return target
-    return actionKind.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
+/** Groups the events that belong to no action. */
+function groupEvents(items: readonly EventEntry[], stacks: ReadonlySet<string>): EventGroup[] {
+  const bySubject = new Map<string, EventGroup>()
+  const byObject = new Map<string, EventGroup>()
+  const groups: EventGroup[] = []
+  for (const item of items.toReversed()) {
+    const { event } = item
+    const subject = subjectOf(event, stacks)
+    const isResult = isUpdateResult(event)
+    let group = subject === null ? undefined : isResult ? byObject.get(event.actorId) : bySubject.get(subject)
+    if (group !== undefined && (isResult || isSameDeploy(event, group))) group.push(item)
+    else groups.push((group = [item]))
+    if (subject === null) continue
+    if (isResult) byObject.delete(event.actorId)
+    else {
+      byObject.set(event.actorId, group)
+      bySubject.set(subject, group)
+    }
   }
-  const { type, actorName } = item.event
-  if (isRevision(item)) return actorName
+  return groups
+}
+
+/** The stack or service to group an event by, or null if it is never grouped. */
+function subjectOf({ type, action, actorName }: SwarmEvent, stacks: ReadonlySet<string>): string | null {
+  if (action === 'revision') return actorName
   if (type === 'service') return stackOf(actorName, stacks) ?? actorName
   return type === 'secret' || type === 'config' || type === 'network' ? stackOf(actorName, stacks) : null
 }
@@ -61,43 +75,22 @@ function stackOf(name: string, stacks: ReadonlySet<string>): string | null {
   return null
 }
 
-const isRevision = (item: TimelineEntry): boolean => item.kind === 'event' && item.event.action === 'revision'
-
-const updateState = ({ attributes }: SwarmEvent): string | undefined => attributes['updatestate.new']
-
-/** A row has at most one action and one revision. A second update of the same service also starts a new row. */
-function belongsToGroup(item: TimelineEntry, group: EntryGroup): boolean {
-  if (item.kind === 'deed' || isRevision(item)) {
-    const isRecent = Date.parse(item.at) - Date.parse(group[0].at) < SAVE_WINDOW_MS
-    if (!isRecent || group.some(({ kind }) => kind === 'deed')) return false
-    if (item.kind !== 'deed') return !group.some(isRevision)
-    // An action is recorded after Docker accepts it, so its event can come first.
-    const { target, outcome } = item.entry
-    const isOwnEvent = (each: TimelineEntry): boolean =>
-      each.kind === 'event' && each.event.type === 'service' && each.event.actorName === target
-    if (outcome !== 'refused' && group.every(isOwnEvent)) return true
-    // The audit log has only the actions of this installation.
-    return group.some((each) => each.kind === 'event' && each.event.attributes['imported'] === 'false')
-  }
-  const objectEvents = group.flatMap((each) =>
-    each.kind === 'event' && each.event.actorId === item.event.actorId ? [each.event] : [],
-  )
-  const started = objectEvents.findLast((event) => updateState(event) === 'updating')
-  if (updateState(item.event) === 'updating' && started !== undefined) return false
-  const endsUpdate = updateState(item.event) !== undefined && started !== undefined
-  const last = group.at(-1) ?? group[0]
-  return endsUpdate || Date.parse(item.at) - Date.parse(last.at) < GROUP_WINDOW_MS
+/** A deploy changes each object once, so a second change starts a new row. So does a second revision. */
+function isSameDeploy(event: SwarmEvent, group: EventGroup): boolean {
+  const changes = group.map((each) => each.event).filter((each) => !isUpdateResult(each))
+  const isRepeated = changes.some(({ type, actorId }) => type === event.type && actorId === event.actorId)
+  return !isRepeated && Date.parse(event.at) - Date.parse(changes.at(-1)?.at ?? '') < GROUP_WINDOW_MS
 }
 
-function rowOf(group: EntryGroup, stacks: ReadonlySet<string>): TimelineRow {
-  const [first, ...others] = group
-  if (others.length === 0) return { at: first.at, head: first, details: [] }
-  if (first.kind === 'deed') return { at: first.at, head: first, details: others.toReversed() }
-  const head = group.find(({ kind }) => kind === 'deed') ?? group.find(isRevision)
+function rowOf(group: EventGroup, stacks: ReadonlySet<string>): TimelineRow {
+  const head = group.length === 1 ? group[0] : group.find(({ event }) => event.action === 'revision')
   if (head !== undefined)
     return { at: head.at, head, details: group.filter((each) => each !== head).toReversed() }
-  const events = group.flatMap((each) => (each.kind === 'event' ? [each.event] : []))
-  const event = summarizeEvents(first.event, events, stacks)
+  const event = summarizeEvents(
+    group[0].event,
+    group.map((each) => each.event),
+    stacks,
+  )
   return { at: event.at, head: { kind: 'event', at: event.at, event }, details: group.toReversed() }
 }
 
@@ -112,15 +105,9 @@ function summarizeEvents(
   const objects = [...Map.groupBy(events, ({ type, actorId }) => `${type} ${actorId}`).values()]
   const id = `row ${first.id}`
   if (objects.length === 1) {
-    const isRemoved = last.action === 'remove' || last.action === 'destroy'
-    const changeText = isRemoved ? '' : first.text.replace(/^update started(?:, )?|^updated$/, '')
-    const change = first.action === 'create' ? `${changeText}; ${last.text}` : `${last.text}: ${changeText}`
-    return {
-      ...last,
-      id,
-      text: changeText === '' ? last.text : change,
-      changes: first.changes ?? [],
-    }
+    const change = first.text.replace(/^update started(?:, )?|^updated$/, '')
+    const text = change === '' ? last.text : `${change}; ${last.text}`
+    return { ...last, id, at: first.at, text, changes: first.changes ?? [] }
   }
   const outcomes = objects.map((objectEvents) => {
     const verb = objectEvents.some(({ action }) => action === 'create')
@@ -138,7 +125,7 @@ function summarizeEvents(
   )
   return {
     id,
-    at: last.at,
+    at: first.at,
     type: 'other',
     action: 'deploy',
     actorId: '',

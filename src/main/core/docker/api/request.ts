@@ -3,6 +3,7 @@ import type { Engine, EngineRequest } from '../engine.ts'
 import { engineRequest } from '../engineRequest.ts'
 import { parseList } from '../fieldSchemas.ts'
 import { requestJson, type ReadRequest } from '../readRequests.ts'
+import { reportWrite } from '../trackWrites.ts'
 
 type Kind = 'service' | 'task' | 'node' | 'network' | 'secret' | 'config' | 'volume' | 'container'
 export type Filters = Readonly<Record<string, readonly string[]>>
@@ -47,11 +48,15 @@ export async function getList(
   return parseList(await get(engine, path, defaultAbout, signal, options), options.about ?? defaultAbout)
 }
 
-export const post = (
+export async function post(
   engine: Engine,
   request: Omit<EngineRequest, 'method'>,
   signal: AbortSignal,
-): Promise<unknown> => engineRequest(engine, { method: 'POST', ...request }, signal)
+): Promise<unknown> {
+  const response = await engineRequest(engine, { method: 'POST', ...request }, signal)
+  reportWrite('POST', request.path, response)
+  return response
+}
 
 /** @param options `about`. All other fields are sent as the query. */
 export async function remove(
@@ -62,6 +67,7 @@ export async function remove(
   { about = defaultAbout, ...parameters }: CallOptions = {},
 ): Promise<void> {
   await engineRequest(engine, { method: 'DELETE', path, query: toQuery(parameters), about }, signal)
+  reportWrite('DELETE', path)
 }
 
 /** Omits the parameters that are undefined or false, which is Docker's default for every flag. */

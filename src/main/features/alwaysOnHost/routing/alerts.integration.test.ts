@@ -56,6 +56,18 @@ it('lists and counts each problem once, and mutes it on every side', async () =>
   await expect.poll(() => alertStoreOf(host).find(2)?.mutedUntil).toBeNull()
 })
 
+it('merges the host’s alerts into the history', async () => {
+  const { laptop, host, window, connectionId, remoteId } = await openLinkedApps()
+  raiseAlert(laptop, connectionId, 'node w1')
+  raiseAlert(host, remoteId, 'node w1')
+  raiseAlert(host, remoteId, 'node w2')
+  const read = async (filter: { search?: string; until?: string }) =>
+    (await window.alerts.history({ connectionId, ...filter })).map(({ text }) => text).sort()
+  expect(await read({})).toEqual(['node w1', 'node w2'])
+  expect(await read({ search: 'w2' })).toEqual(['node w2'])
+  expect(await read({ until: '2020-01-01T00:00:00Z' })).toEqual([])
+})
+
 it('lists a webhook that fails on both sides once', async () => {
   const { laptop, host, window, connectionId, remoteId } = await openLinkedApps()
   raiseAlert(laptop, connectionId, `channel ${(await laptop.client.alerts.addChannel(webhook)).id}`)

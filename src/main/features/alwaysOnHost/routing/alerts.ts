@@ -1,4 +1,6 @@
 // Adds the always-on host's alerts to the alert list and the notifications.
+import { createActivityMatcher } from '../../../../shared/state/activityText.ts'
+import { mergeAlerts } from './alerts/mergeAlerts.ts'
 import { createSharedMutes } from './alerts/sharedMutes.ts'
 import { routeSettings } from './alerts/sharedSettings.ts'
 import { createWatchedNews, type Notice } from './alerts/watchedNews.ts'
@@ -38,6 +40,27 @@ export function routeAlerts(deps: RoutingDeps): Routes {
           mutes.synchronize()
           yield hostAlerts.list(input.connectionId).map(({ row }) => row)
         }
+      },
+      history: async (input, context) => {
+        const here = await local.alerts.history(input, context)
+        const connectionId = link.remoteId(input.connectionId)
+        if (connectionId === null) return here
+        // If the host is away or has an earlier release, the copy of its recent alerts remains.
+        const fetched =
+          link.session === null
+            ? undefined
+            : await link
+                .use(({ client }) => client.alerts.history({ ...input, connectionId }), context)
+                .catch(() => undefined)
+        const { hasAlert } = createActivityMatcher(input.search)
+        const there = hostAlerts
+          .listRemote(input.connectionId, fetched)
+          .filter((each) => each.connectionId === input.connectionId && hasAlert(each))
+          .filter(({ since }) => input.until === undefined || Date.parse(since) <= Date.parse(input.until))
+        return mergeAlerts(here, there)
+          .map(({ row }) => row)
+          .sort((a, b) => b.since.localeCompare(a.since))
+          .slice(0, input.limit)
       },
       async *news(input, context) {
         const takeDueNotices = createWatchedNews(deps)

@@ -88,15 +88,18 @@ export class HostAlerts {
     return () => this.#listeners.delete(listener)
   }
 
-  /** The host's alerts in a local cluster. Their IDs are negated, so that they differ from local IDs. */
-  listRemote(connectionId: string): Alert[] {
+  /**
+   * The host's alerts in a local cluster. Their IDs are negated, so that they differ from local IDs.
+   * @param fetched replaces the saved copy, which has only the recent alerts
+   */
+  listRemote(connectionId: string, fetched?: readonly Alert[]): Alert[] {
     const { host, rules, alerts, pairs } = this.copy
     // A channel that fails on both sides is one problem.
     const localKeys = new Map(
       pairs.map(({ localId, remoteId }) => [`channel ${remoteId}`, `channel ${localId}`]),
     )
     const failureRules = new Set(rules?.flatMap(({ id, when }) => (when.kind === 'failed' ? id : [])))
-    return (alerts[this.#link.remoteId(connectionId) ?? ''] ?? []).map((each) => ({
+    return (fetched ?? alerts[this.#link.remoteId(connectionId) ?? ''] ?? []).map((each) => ({
       ...each,
       id: -each.id,
       key: localKeys.get(each.key) ?? each.key,
