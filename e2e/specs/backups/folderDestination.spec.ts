@@ -12,7 +12,6 @@ test(
     const mount = 'type=volume,source=shop_db-data,target=/var/lib/postgresql/data'
     await docker.run('shop_db', 'postgres:17', '--mount', mount, '--constraint', 'node.hostname==node1')
     const screen = await cluster.open()
-    await screen.main.getByText(/\d+ suggestions?$/).click()
     await expect(screen.main).toContainText(/no data backup for shop_db/)
     await screen.main.getByRole('link', { name: 'Show backups' }).click()
     await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toBeVisible()

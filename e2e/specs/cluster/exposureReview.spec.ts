@@ -9,7 +9,6 @@ test('a security finding is dismissed on the overview, then restored and fixed o
   demo,
 }) => {
   const panel = demo.page.getByRole('region', { name: 'Exposure' })
-  await demo.main.getByText(/\d+ suggestions?$/).click()
   const dismiss = demo.main.getByRole('button', { name: /^Dismiss: Swarm ports/ })
   await dismiss.click()
   await expect(dismiss).toBeHidden()

@@ -27,7 +27,6 @@ test(
     const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1', 'root') })
     const screen = await new Cluster(swarmdeck, id).open('overview')
     const { page } = screen
-    await screen.main.getByText(/\d+ suggestions?$/).click()
     await screen.button('Pin 2 services').click()
     await screen.operations.expectDone('Pinning 2 services')
     await expect(screen.button('Pin 2 services')).toBeHidden()

@@ -2,6 +2,8 @@ import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 test('each suggestion can be dismissed for good', async ({ demo }) => {
+  // The suggestions are open on the first visit, and closed afterward.
+  await expect(demo.main.getByText(/^Swarm ports/)).toBeVisible()
   await demo.go('Services')
   const services = demo.table('Services')
   for (const name of ['shop_web', 'auth_keycloak']) await services.checkbox(name).click()
@@ -17,11 +19,11 @@ test('each suggestion can be dismissed for good', async ({ demo }) => {
   const toggle = demo.main.getByText(/\d+ suggestions?$/)
   const list = demo.main.getByRole('list', { name: /suggestions?$/ })
   await toggle.click()
-  await expect(list.getByText(/services would go down/)).toHaveCount(1)
-  await list.getByRole('button', { name: /^Dismiss: .*would go down/ }).click()
-  await expect(list).not.toContainText('would go down')
+  await expect(list.getByText(/services could be spread/)).toHaveCount(1)
+  await list.getByRole('button', { name: /^Dismiss: .*could be spread/ }).click()
+  await expect(list).not.toContainText('could be spread')
   await demo.button('Restore 1 dismissed').click()
-  await expect(list).toContainText('would go down')
+  await expect(list).toContainText('could be spread')
   await expect(list).toContainText('Swarm ports')
   await expect(async () => {
     if (await list.isVisible())

@@ -133,7 +133,7 @@ for (const system of ['sid', 'sid-overlay2'] as const)
         expect(await readLink()).toContain('1.0')
 
         await screen.goTo('overview')
-        await screen.button(/suggestion/).click()
+        await expect(screen.button(/suggestion/)).toBeVisible()
         for (const route of routes) {
           await screen.goTo(route)
           for (const section of await main.locator('summary', { hasText: /^Advanced$/ }).all())

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { useLocalStorage } from '@mantine/hooks'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { useEffect, useMemo, useState } from 'react'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import { getCapabilities } from '../../../shared/swarm/capabilities.ts'
@@ -75,7 +75,18 @@ export function Problems({ state, events }: ProblemsProps) {
       now,
     ],
   )
-  const [isOpen, setOpen] = useState(false)
+  const seenKey = `swarmdeck.suggestionsSeen.${connectionId}`
+  const [wasSeen, setSeen] = useLocalStorage({
+    key: seenKey,
+    defaultValue: false,
+    getInitialValueInEffect: false,
+  })
+  // On the first visit, “No problems” must not hide an open port or a missing backup.
+  const [isOpen, setOpen] = useState(!wasSeen)
+  const isShown = isLoaded && isOpen && groups.length > 0
+  useEffect(() => {
+    if (isShown) setSeen(true)
+  }, [isShown, setSeen])
   const dismiss = ({ id, dismissal }: ListLine) => {
     if (dismissal === 'review') change.mutate({ verb: 'dismiss', finding: id })
     else if (dismissal === 'pins') unpinned?.dismiss()

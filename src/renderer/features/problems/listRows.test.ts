@@ -112,7 +112,7 @@ test('one kind of suggestion is one row, and a dismissal hides only that kind', 
     ],
   }
   expect(describeGroups(given)).toEqual([
-    '3 suggestions: a, one manager, 2 services would go down if their node fails',
+    '3 suggestions: a, one manager, 2 services could be spread over more nodes',
   ])
   expect(describeGroups({ ...given, dismissedKinds: ['namesShared', 'oneNode'] })).toEqual([
     '1 suggestion: one manager',

@@ -238,11 +238,12 @@ function fromSinglePoints(points: readonly SinglePoint[], connectionId: string):
   return {
     id: first.text,
     status: 'idle',
-    text: `${formatPlural(points.length, 'service', 'services')} would go down if their node fails`,
+    // Services that are tied to a node on purpose are omitted, so this is not the number of services at risk.
+    text: `${formatPlural(points.length, 'service', 'services')} could be spread over more nodes`,
     subject: null,
     details: [
-      `This affects ${formatList(names, MAX_LISTED_SERVICES)}.`,
-      'Each node’s page shows the causes and fixes.',
+      `${formatList(names, MAX_LISTED_SERVICES)} each run on one node.`,
+      'A node’s page lists everything that would go down with it, including services with data.',
     ],
     steps: first.nodes.map(({ id, name }) => ({
       label: `Show ${name}`,
