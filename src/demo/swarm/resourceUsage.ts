@@ -1,6 +1,6 @@
 // Simulates the resource usage of containers and nodes, as the counters and gauges that the kernel reports.
 // Container usage is computed from the current time, so all clients see the same values.
-import { GIB, MIB } from '../../shared/util/unitSizes.ts'
+import { DAY_MS, GIB, MIB } from '../../shared/util/unitSizes.ts'
 import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
@@ -346,8 +346,27 @@ export function generateMetricsHistory(cluster: Cluster): MetricsHistory {
     const values = all.map(({ cores, memory }) => [Math.round(cores * 100), memory])
     return { kind: 'task', name: `${service}.${slot}`, owner: service, nodeId: task.nodeId ?? '', values }
   })
+  // Before that month, nodes have one peak per day. It repeats the peak of a later day, with less load.
+  const today = now - (now % DAY_MS)
+  const days = Array.from({ length: 335 }, (_, at) => ({
+    from: today - (365 - at) * DAY_MS,
+    to: today - (364 - at) * DAY_MS,
+  }))
+  const withPeaks = nodes.map(({ values, ...key }) => {
+    const peaks = days.map((_, at) => {
+      const day = values.slice((at % 28) * 12, (at % 28) * 12 + 12)
+      const growth = 0.65 + (0.35 * at) / days.length
+      return (day[0] ?? []).map((__, index) =>
+        Math.round(growth * Math.max(...day.map((each) => each[index] ?? 0))),
+      )
+    })
+    return { ...key, values: [...values, ...peaks] }
+  })
   // Omit services without running tasks, such as finished jobs.
-  return { spans, lines: [...nodes, ...services.filter(({ values }) => values[0]?.[1] !== 0), ...tasks] }
+  return {
+    spans: [...spans, ...days],
+    lines: [...withPeaks, ...services.filter(({ values }) => values[0]?.[1] !== 0), ...tasks],
+  }
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)

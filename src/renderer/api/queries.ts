@@ -332,6 +332,7 @@ const METRICS_REFETCH_MS = {
   '24h': 60_000,
   '7d': 300_000,
   '30d': 600_000,
+  '1y': 600_000,
 } as const
 
 /** The metrics history of a node, service or stack. */

@@ -91,7 +91,8 @@ export type ClusterMetrics = z.infer<typeof clusterMetrics>
 export const taskScope = z.object({ kind: z.enum(['node', 'service']), id: z.string().min(1) })
 export type TaskScope = z.infer<typeof taskScope>
 
-export const metricsRange = z.enum(['15m', '1h', '24h', '7d', '30d'])
+/** `1y` is only for nodes. Its values are the highest 15-minute average of each day in UTC. */
+export const metricsRange = z.enum(['15m', '1h', '24h', '7d', '30d', '1y'])
 export type MetricsRange = z.infer<typeof metricsRange>
 export const metricsSubject = z.object({
   kind: z.enum(['node', 'service', 'stack', 'cluster']),

@@ -110,6 +110,11 @@ it('serves the same metrics through REST and Prometheus', async () => {
       code: 'input.invalid',
       field: 'range',
     })
+    const year = metricsHistory.parse(await data(`/api/swarm/nodes/${node?.id.slice(0, 8)}/metrics?range=1y`))
+    expect(year.disk[0]?.values.filter((value) => value !== null)).toHaveLength(365)
+    expect(
+      (await sendRequest(host, 'GET', '/api/swarm/services/shop_web/metrics?range=1y')).json,
+    ).toMatchObject({ code: 'input.invalid', field: 'range' })
     const { text } = await sendRequest(host, 'GET', '/metrics')
     const connection = 'connection="Demo swarm"'
     expect(text).toContain(`swarmdeck_node_memory_total_bytes{${connection},node="${node?.name}"`)

@@ -37,7 +37,7 @@ const historySchema = z.object({
   ),
 })
 
-/** A month of simulated history. The demo restarts with Swarmdeck, so it has no real history. */
+/** A month of simulated history, and a year for nodes. The demo restarts with Swarmdeck, so it has no real history. */
 export async function readDemoHistory(
   connectionId: string,
   { simulated }: Pick<Host, 'simulated'>,
@@ -49,6 +49,6 @@ export async function readDemoHistory(
     connectionId,
     from,
     to,
-    samples: lines.map(({ values, ...key }) => ({ ...key, values: values[index] ?? [] })),
+    samples: lines.flatMap(({ values, ...key }) => (values[index] ? { ...key, values: values[index] } : [])),
   }))
 }

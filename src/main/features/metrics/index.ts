@@ -35,6 +35,7 @@ export function createMetricsFeature(
       const state = clusters.fullSnapshot(id)
       return isLive(state) ? state : null
     },
+    lastState: (id) => clusters.snapshot(id),
     nodeConnections,
     audit: store.audit,
     activity,

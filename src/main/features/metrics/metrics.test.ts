@@ -17,6 +17,7 @@ it('keeps the problems of a cluster that waits for its turn', () => {
     activity: { list: unused, exitsSince: unused },
     history: { add: unused, read: unused, forget: unused, setWrites: unused, close: unused },
     currentState: () => null,
+    lastState: () => null,
     setPressures,
   })
   metrics.record(new Set(['waiting', 'disconnected']))

@@ -1,6 +1,7 @@
 // Live and historical metrics for all clusters. Each cluster's collector is created on first use.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { isLive } from '../../../shared/model/connection.ts'
 import type { MetricsHistory, MetricsRange, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
@@ -45,6 +46,8 @@ export interface MetricsDeps {
    * disconnected or its tasks are still loading. Never opens a connection.
    */
   readonly currentState: (connectionId: string) => ClusterState | null
+  /** Also returns the state of a cluster that has become unreachable. */
+  readonly lastState: (connectionId: string) => ClusterState | null
   readonly nodeConnections: Pick<NodeConnections, 'host'>
   /** Returns the bytes that a prune with the default options would free on the node. */
   readonly measurePrune: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<number>
@@ -190,12 +193,16 @@ export class Metrics {
     range: MetricsRange,
     signal: AbortSignal,
   ): Promise<MetricsHistory> {
-    const state = await this.#deps.waitForState(connectionId, signal)
+    if (range === '1y' && requested.kind !== 'node')
+      throw new AppError('input.invalid', 'Only nodes have a year of metrics. Choose 30d or less.', {
+        field: 'range',
+      })
+    const state = await this.#readHistoryState(connectionId, requested, signal)
     const { subject, names, service, cores } = resolveSubject(state, requested)
     const { audit, activity } = this.#deps
     const [{ byNode, ...chart }, bounds] = await Promise.all([
       this.#readCharts(connectionId, state, { subject, cores }, range, signal),
-      service === null ? noBounds : this.#readResourceBounds(connectionId, service, signal),
+      service === null || !isLive(state) ? noBounds : this.#readResourceBounds(connectionId, service, signal),
     ])
     const since = Date.now() - ranges[range].ms
     const marks = buildMarkers({
@@ -229,6 +236,22 @@ export class Metrics {
     }
   }
 
+  /** The history is local, so the last snapshot is enough while the cluster is unreachable. */
+  async #readHistoryState(
+    connectionId: string,
+    { kind }: MetricsSubject,
+    signal: AbortSignal,
+  ): Promise<ClusterState> {
+    const last = this.#deps.lastState(connectionId)
+    if (last?.synced === true && last.link.state !== 'connected') return last
+    return this.#deps.waitForState(connectionId, signal).catch((error: unknown) => {
+      const state = this.#deps.lastState(connectionId)
+      // Only a snapshot can tell which node or service is meant.
+      if (state === null || (!state.synced && (kind === 'node' || kind === 'service'))) throw error
+      return state
+    })
+  }
+
   /** Like `history`, but without the resource limits, change markers and task exits. */
   async charts(
     connectionId: string,
@@ -252,10 +275,8 @@ export class Metrics {
       ({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true',
     )
     if (simulated !== undefined)
-      await this.#loadDemoHistory(
-        connectionId,
-        await nodeConnections.host(connectionId, simulated.id, signal),
-      )
+      await (this.#demoLoads.get(connectionId) ??
+        this.#loadDemoHistory(connectionId, await nodeConnections.host(connectionId, simulated.id, signal)))
     return buildCharts(await history.read(connectionId, subject, range), subject, cores)
   }
 
@@ -420,12 +441,13 @@ function resolveSubject(state: ClusterState, { kind, id }: MetricsSubject): Reso
   if (kind === 'cluster') return { subject: { kind }, names: [], service: null, cores: 0 }
   if (kind === 'stack') return { subject: { kind, name: id }, names: [id], service: null, cores: 0 }
   if (kind === 'node') {
-    const node = state.nodes.get(id)
+    const named = [...state.nodes.values()].filter(({ hostname }) => hostname === id)
+    const node = state.nodes.get(id) ?? (named.length === 1 ? named[0] : undefined)
     if (node === undefined) throw new AppError('engine.notFound', `There is no node ${id}.`)
     const cores = node.nanoCpus / 1e9
-    return { subject: { kind, nodeId: id }, names: [node.hostname], service: null, cores }
+    return { subject: { kind, nodeId: node.id }, names: [node.hostname], service: null, cores }
   }
-  const service = state.services.get(id)
+  const service = state.services.get(id) ?? state.services.values().find(({ name }) => name === id)
   if (service === undefined) throw new AppError('engine.notFound', `There is no service ${id}.`)
   const names = [service.name, ...(service.stack === null ? [] : [service.stack])]
   return { subject: { kind, name: service.name }, names, service, cores: 0 }

@@ -12,13 +12,17 @@ const rangeLabels: Readonly<Record<MetricsRange, string>> = {
   '24h': '24 h',
   '7d': '7 d',
   '30d': '30 d',
+  '1y': '1 year',
 }
-const ranges = metricsRange.options.map((value) => ({ value, label: rangeLabels[value] }))
+const rangesOf = (kind: MetricsSubject['kind']) =>
+  metricsRange.options.filter((range) => kind === 'node' || range !== '1y')
 
-export function useMetricsRange(): readonly [MetricsRange, (range: string) => void] {
+export function useMetricsRange(
+  kind: MetricsSubject['kind'],
+): readonly [MetricsRange, (range: string) => void] {
   const [search, setSearch] = useSearch()
-  const { data = '1h' } = metricsRange.safeParse(search.get('range'))
-  return [data, (range) => setSearch('range', range)]
+  const selected = rangesOf(kind).find((range) => range === search.get('range')) ?? '1h'
+  return [selected, (range) => setSearch('range', range)]
 }
 
 export type MetricsLines = 'each' | 'sum' | 'node'
@@ -66,7 +70,7 @@ export interface MetricsControlsProps {
 }
 
 export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProps) {
-  const [range, setRange] = useMetricsRange()
+  const [range, setRange] = useMetricsRange(kind)
   const [selectedLines, setLines] = useMetricsLines(kind)
   const lines = [
     { value: 'each', label: breakdownLabels[kind] },
@@ -75,7 +79,7 @@ export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProp
   ]
   return (
     <div className={classes.choices}>
-      {!isOneLine && (
+      {!isOneLine && range !== '1y' && (
         <SegmentedControl
           aria-label="Lines"
           data={kind === 'node' ? lines.toReversed() : lines}
@@ -83,7 +87,12 @@ export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProp
           onChange={setLines}
         />
       )}
-      <SegmentedControl aria-label="Time range" data={ranges} value={range} onChange={setRange} />
+      <SegmentedControl
+        aria-label="Time range"
+        data={rangesOf(kind).map((value) => ({ value, label: rangeLabels[value] }))}
+        value={range}
+        onChange={setRange}
+      />
     </div>
   )
 }

@@ -1,8 +1,9 @@
 // The Metrics tab of a node, service or stack: CPU, memory, disk and network over time, with a shared crosshair.
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { useCallback, useMemo, useState } from 'react'
+import { Fragment, useCallback, useMemo, useState, type ReactNode } from 'react'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
@@ -41,12 +42,14 @@ export interface MetricsPaneProps {
   readonly line?: string
   /** All of a service's tasks, including stopped tasks. */
   readonly tasks?: readonly Task[] | null
+  /** Shown next to a node's disk chart. */
+  readonly diskDetails?: ReactNode
 }
 
 export function MetricsPane(props: MetricsPaneProps) {
-  const { subject, name, line } = props
+  const { subject, name, line, diskDetails } = props
   const client = useClient()
-  const [range] = useMetricsRange()
+  const [range] = useMetricsRange(subject.kind)
   const history = useQuery({
     ...metricsQuery(client, useConnectionId(), subject, range),
     placeholderData: keepPreviousData,
@@ -57,28 +60,36 @@ export function MetricsPane(props: MetricsPaneProps) {
       history.data === undefined || line === undefined ? history.data : filterToSeries(history.data, line),
     [history.data, line],
   )
+  const details = diskDetails && <div className={classes.details}>{diskDetails}</div>
   if (visibleHistory === undefined) {
     if (history.error === null) return <LoadingRows label={`Loading metrics for ${name}`} />
     return (
-      <LoadError
-        error={history.error}
-        errorTitle={`Could not load the metrics for ${name}.`}
-        onRetry={() => void history.refetch()}
-      />
+      <>
+        {' '}
+        <LoadError
+          error={history.error}
+          errorTitle={`Could not load the metrics for ${name}.`}
+          onRetry={() => void history.refetch()}
+        />
+        {details}
+      </>
     )
   }
   // Tasks that exit within a second produce no metrics, but their exits should still be charted.
   if (!hasValues(visibleHistory) && visibleHistory.exits.list.length === 0) {
     return (
-      <EmptyState title="Nothing recorded yet">
-        {subject.kind === 'node' && metrics.missing.has(subject.id)
-          ? explainMissingNodeMetrics(subject.id, metrics)
-          : 'Swarmdeck records metrics while it is running. The first values appear within 30 seconds.'}
-      </EmptyState>
+      <>
+        <EmptyState title="Nothing recorded yet">
+          {subject.kind === 'node' && metrics.missing.has(subject.id)
+            ? explainMissingNodeMetrics(subject.id, metrics)
+            : 'Swarmdeck records metrics while it is running. The first values appear within 30 seconds.'}
+        </EmptyState>
+        {details}
+      </>
     )
   }
   // Changing `key` remounts the charts, which resets the zoom when the range changes.
-  return <Charts key={range} {...props} history={visibleHistory} />
+  return <Charts key={range} {...props} history={visibleHistory} diskDetails={details} />
 }
 
 const hasValues = ({ cpu, memory, disk, network }: MetricsHistory): boolean =>
@@ -98,6 +109,7 @@ function Charts({
   memoryTotal,
   line,
   tasks = null,
+  diskDetails,
 }: MetricsPaneProps & { readonly history: MetricsHistory }) {
   const [cursor, setCursor] = useState<ChartCursor | null>(null)
   const backgroundOwner = useBackgroundJobOwner()
@@ -124,6 +136,8 @@ function Charts({
     [history, span],
   )
   const { times } = visibleHistory
+  const isDaily = (history.times[1] ?? 0) - (history.times[0] ?? 0) >= DAY_MS
+  const formatPoint = isDaily ? formatUtcDay : formatChartTime
   const charts = useMemo(
     () => [
       ...chartViews({
@@ -153,9 +167,9 @@ function Charts({
       all.map((series) => series.values),
     ).map((gap) => ({
       ...gap,
-      text: `not recorded from ${formatChartTime(gap.from, last)} to ${formatChartTime(gap.to, last)}`,
+      text: `not recorded from ${formatPoint(gap.from, last)} to ${formatPoint(gap.to, last)}`,
     }))
-  }, [visibleHistory, times, last])
+  }, [visibleHistory, times, last, formatPoint])
   const connectionId = useConnectionId()
   const service = useClusterSelect((state) =>
     subject.kind === 'service' ? (state.servicesById.get(subject.id)?.name ?? null) : null,
@@ -179,53 +193,57 @@ function Charts({
   )
   const cursorAt = cursor === null ? null : cursor.at
   const hasSeconds = (times[1] ?? 0) - first < 60_000
-  const readingTime = (at: number): string =>
-    hasSeconds ? formatSpanTime(at, last) : formatChartTime(at, last)
+  const readingTime = (at: number): string => (hasSeconds ? formatSpanTime(at, last) : formatPoint(at, last))
   const ticks = useMemo(() => axisTicks(first, last, 5), [first, last])
   return (
     <div className={classes.pane}>
       <div className={classes.charts}>
         {charts.map((chart, index) => (
-          <section key={chart.id} className={classes.chart} aria-label={chart.title}>
-            <header className={classes.head}>
-              <h2>{chart.title}</h2>
-              <span className={classes.note}>
-                {chart.note}
-                {chart.band !== null && '; gray: all others'}
-              </span>
-              <span className={classes.now}>{formatLatestValues(chart)}</span>
-            </header>
-            <TimeChart
-              label={`${chart.title} of ${name}`}
-              times={times}
-              {...chart}
-              ticks={ticks}
-              marks={marks}
-              // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
-              hasMarkStops={index === 0}
-              // Gaps mark periods without metrics, such as while Swarmdeck was closed. The restarts chart
-              // needs none, because Swarm records recent restarts even then.
-              gaps={chart.id === 'restarts' ? none : gaps}
-              cursor={cursor}
-              onCursor={setCursor}
-              onZoom={(from, to) => setZooms((previous) => [...previous, { from, to }])}
-              onBack={() => setZooms((previous) => previous.slice(0, -1))}
-              timeText={readingTime}
-              valuesText={(index) => formatValuesAt(chart, index)}
-              box={
-                cursorAt !== null && (
-                  <Values
-                    chart={chart}
-                    index={nearestIndex(times, cursorAt)}
-                    time={readingTime(cursorAt)}
-                    events={chart.dots.filter((dot) => Math.abs(dot.at - cursorAt) < (last - first) / 60)}
-                    nodeOfTask={nodeOfTask}
-                  />
-                )
-              }
-            />
-            <Summary chart={chart} gaps={gaps} marks={marks} />
-          </section>
+          <Fragment key={chart.id}>
+            {' '}
+            <section className={classes.chart} aria-label={chart.title}>
+              <header className={classes.head}>
+                <h2>{chart.title}</h2>
+                <span className={classes.note}>
+                  {isDaily && 'daily peak, '}
+                  {chart.note}
+                  {chart.band !== null && '; gray: all others'}
+                </span>
+                <span className={classes.now}>{formatLatestValues(chart)}</span>
+              </header>
+              <TimeChart
+                label={`${chart.title} of ${name}`}
+                times={times}
+                {...chart}
+                ticks={ticks}
+                marks={marks}
+                // All charts have the same markers, so only the first chart's markers are keyboard-focusable.
+                hasMarkStops={index === 0}
+                // Gaps mark periods without metrics, such as while Swarmdeck was closed. The restarts chart
+                // needs none, because Swarm records recent restarts even then.
+                gaps={chart.id === 'restarts' ? none : gaps}
+                cursor={cursor}
+                onCursor={setCursor}
+                onZoom={(from, to) => setZooms((previous) => [...previous, { from, to }])}
+                onBack={() => setZooms((previous) => previous.slice(0, -1))}
+                timeText={readingTime}
+                valuesText={(index) => formatValuesAt(chart, index)}
+                box={
+                  cursorAt !== null && (
+                    <Values
+                      chart={chart}
+                      index={nearestIndex(times, cursorAt)}
+                      time={readingTime(cursorAt)}
+                      events={chart.dots.filter((dot) => Math.abs(dot.at - cursorAt) < (last - first) / 60)}
+                      nodeOfTask={nodeOfTask}
+                    />
+                  )
+                }
+              />
+              <Summary chart={chart} gaps={gaps} marks={marks} />
+            </section>
+            {chart.id === 'disk' && diskDetails}
+          </Fragment>
         ))}
       </div>
       <p className={classes.kept}>
@@ -233,13 +251,14 @@ function Charts({
           `Metrics are recorded while Swarmdeck is running${backgroundOwner === null ? '' : `. They are currently recorded by ${backgroundOwner} on this computer`}.`
         ) : (
           <>
-            {formatChartTime(first, last)} to {formatChartTime(last, last)}{' '}
+            {formatPoint(first, last)} to {formatPoint(last, last)}{' '}
             <button type="button" className={classes.back} onClick={() => setZooms([])}>
               Show all
             </button>
           </>
         )}
         {isSum &&
+          !isDaily &&
           lines !== 'sum' &&
           hasValues(history) &&
           ' Only the total for all tasks is recorded for this period. Large swarms have no per-task history.'}
@@ -250,6 +269,9 @@ function Charts({
 
 const formatChartTime = (at: number, reference: number): string =>
   formatSpanTime(at, reference).replace(/:\d\d$/, '')
+
+const utcDay = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeZone: 'UTC' })
+const formatUtcDay = (at: number): string => utcDay.format(at)
 
 /** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
 function formatLatestValues(chart: ChartView): string {

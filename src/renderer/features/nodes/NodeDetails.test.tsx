@@ -12,6 +12,7 @@ import {
 } from '../../../testing/renderer/renderCluster.tsx'
 import { NodeDetails } from './NodeDetails.tsx'
 import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
+import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodesPage } from './NodesPage.tsx'
 import { ManageNodesMenu } from './ManageNodesMenu.tsx'
 
@@ -80,18 +81,15 @@ describe('a working connection', () => {
       { kind: 'volumes', bytes: 22 * 2 ** 30, largest: { name: 'billing_db', bytes: 14 * 2 ** 30 } },
       { kind: 'images', bytes: 2 ** 30, largest: null },
     ]
-    renderTab(
-      {},
-      {
-        answers: {
-          'nodes.disk': () => ({
-            parts: categories,
-            notes: ['Container logs: ops does not have root access.'],
-          }),
-        },
+    renderCluster(<NodeDiskPanel connectionId="c1" node={node4} link={nodeConnectionInfo()} />, {
+      answers: {
+        'nodes.disk': () => ({
+          parts: categories,
+          notes: ['Container logs: ops does not have root access.'],
+        }),
       },
-    )
-    const disk = within(screen.getByRole('region', { name: 'Disk' }))
+    })
+    const disk = within(screen.getByRole('region', { name: 'Disk usage' }))
     expect(await disk.findByText('billing_db 14 GiB')).toBeVisible()
     expect(disk.getByText('22 GiB')).toBeVisible()
     expect(disk.getByText('Container logs: ops does not have root access.')).toBeVisible()

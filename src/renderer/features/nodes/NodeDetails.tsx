@@ -5,7 +5,6 @@ import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { pluginFacts } from './formatSystemInfo.ts'
-import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
 import { NodeLabels } from './NodeLabels.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
@@ -45,7 +44,6 @@ function MachineSections({ connectionId, node, links: { links, error } }: NodeDe
     <>
       {hasServers && <NodeConnectionPanel connectionId={connectionId} node={node} link={link} />}
       <SystemInfoPanel connectionId={connectionId} node={node} link={link} />
-      <NodeDiskPanel connectionId={connectionId} node={node} link={link} />
     </>
   )
 }

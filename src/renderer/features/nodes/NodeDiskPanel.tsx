@@ -39,7 +39,7 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
     <section className={machine.section} aria-labelledby="node-disk">
       <MachineSectionHeader
         id="node-disk"
-        title="Disk"
+        title="Disk usage"
         refreshLabel="Measure again"
         query={disk}
         isUnreachable={isDown}

@@ -38,6 +38,7 @@ import { NodeButtons } from './NodeBulkActions.tsx'
 import { NodeFacts } from './NodeFacts.tsx'
 import { FailureWarningIcon, NodeFailurePanel } from './NodeFailurePanel.tsx'
 import { linkCommand, linkStatus } from '../nodeConnections/formatNodeConnection.ts'
+import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeLiveMetrics } from './NodeLiveMetrics.tsx'
 import { NodeMenu } from './NodeMenu.tsx'
 import { NodeDetails } from './NodeDetails.tsx'
@@ -168,6 +169,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
                   subject={{ kind: 'node', id: node.id }}
                   name={node.hostname}
                   memoryTotal={node.memoryBytes}
+                  diskDetails={link && <NodeDiskPanel connectionId={connectionId} node={node} link={link} />}
                 />
               </>
             ),

@@ -73,7 +73,7 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
           ...lines.map((line) => ({
             stroke: color(line.color),
             width: 1.4,
-            points: { show: false },
+            points: { show: false, size: 5, fill: color(line.color), filter: findLonePoints(line.values) },
             ...(line.dashed && { dash: [4, 3] }),
             ...(filled && { fill: translucent(color(line.color), 0.13) }),
           })),
@@ -96,6 +96,12 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
     </div>
   )
 })
+
+/** A value between two gaps has no line, so it is drawn as a dot. */
+const findLonePoints = (values: Values): number[] =>
+  values.flatMap((value, index) =>
+    value !== null && (values[index - 1] ?? values[index + 1] ?? null) === null ? index : [],
+  )
 
 /** @param hex a six-digit color such as `#1F978E` */
 const translucent = (hex: string, alpha: number): string =>

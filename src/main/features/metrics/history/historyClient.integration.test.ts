@@ -150,3 +150,39 @@ it('stays within its size limit by deleting the oldest data', () => {
   expect(stored.length).toBeLessThan(41)
   expect(stored.some(({ start }) => start === now)).toBe(true)
 })
+
+it('keeps a node’s daily peaks after its 15-minute samples expire, and leaves gaps', async () => {
+  const DAY_MS = 86_400_000
+  const today = Date.now() - (Date.now() % DAY_MS)
+  const node = { kind: 'node', name: 'n1', owner: '', nodeId: '' } as const
+  const day = (key: StoredBlock['key'], daysAgo: number, peak: number): StoredBlock => ({
+    key,
+    grain: 2,
+    start: today - daysAgo * DAY_MS,
+    values: new Float32Array(5 * 96).fill(NaN).fill(10, 0, 9).fill(peak, 4, 5).fill(500, 96, 97),
+  })
+  const file = openBlockFile(join(folder, 'swarmdeck.metrics.db'), 2 ** 24)
+  const task = { kind: 'task', name: 'web.1', owner: 'web', nodeId: 'n1' } as const
+  file.write(connectionId, [
+    day(node, 410, 99),
+    day(node, 300, 70),
+    day(task, 300, 5),
+    day(node, 2, 80),
+    day(task, 2, 5),
+  ])
+  // Each write first deletes the expired blocks.
+  file.write(connectionId, [])
+  expect(file.read(connectionId, { kind: 'node', nodeId: 'n1' }, 3, 0)).toHaveLength(1)
+  file.close()
+  const { times, lines } = await open().read(connectionId, { kind: 'node', nodeId: 'n1' }, '1y')
+  expect(lines).toHaveLength(1)
+  const { cpu, memory } = lines[0]!.values
+  expect(
+    times.flatMap((at, index) =>
+      Number.isNaN(cpu[index]) ? [] : [[(today - at) / DAY_MS, cpu[index], memory[index]]],
+    ),
+  ).toEqual([
+    [300, 70, 500],
+    [2, 80, 500],
+  ])
+})

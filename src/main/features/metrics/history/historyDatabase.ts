@@ -2,8 +2,8 @@
 // data is deleted first.
 import { chmodSync, closeSync, openSync, renameSync, rmSync, statSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
-import { blockMs, resolutions } from './resolutions.ts'
-import { mergeValues, type BlockFile, type StoredBlock } from './historyStore.ts'
+import { blockMs, DAY_GRAIN, PEAK_GRAIN, resolutions } from './resolutions.ts'
+import { mergeValues, toPeaks, type BlockFile, type StoredBlock } from './historyStore.ts'
 import type { SeriesKey, Subject } from './series.ts'
 
 const SCHEMA_VERSION = 1
@@ -153,22 +153,36 @@ class SqliteBlockFile implements OpenBlockFile {
   #prune(): void {
     this.#transaction(() => {
       for (const [grain, resolution] of resolutions.entries())
-        this.#database
-          .prepare('DELETE FROM blocks WHERE grain = ? AND start < ?')
-          .run(grain, Date.now() - resolution.keptMs - blockMs(resolution))
+        this.#deleteBlocks(
+          'grain = ? AND start < ?',
+          grain,
+          Date.now() - resolution.keptMs - blockMs(resolution),
+        )
       // Delete fine-resolution blocks first, 10% at a time, because coarser blocks cover the same period.
       while (this.#usedBytes() > PRUNE_ABOVE_RATIO * this.#maxBytes) {
-        const removed = this.#database
-          .prepare(
-            `DELETE FROM blocks WHERE rowid IN (
-               SELECT rowid FROM blocks ORDER BY grain, start LIMIT 1 + (SELECT count(*) FROM blocks) / 10
-             )`,
-          )
-          .run()
-        if (removed.changes === 0) break
+        const removed = this.#deleteBlocks(
+          'rowid IN (SELECT rowid FROM blocks ORDER BY grain, start LIMIT 1 + (SELECT count(*) FROM blocks) / 10)',
+        )
+        if (removed === 0) break
       }
       this.#database.exec('DELETE FROM lines WHERE id NOT IN (SELECT line_id FROM blocks)')
     })
+  }
+
+  /** Keeps the peaks of each day that is deleted from a node's series. Returns the number of deleted blocks. */
+  #deleteBlocks(condition: string, ...values: number[]): number {
+    const days = this.#database
+      .prepare(
+        `SELECT line_id, start, data FROM blocks WHERE ${condition} AND grain = ${DAY_GRAIN}
+         AND line_id IN (SELECT id FROM lines WHERE kind = 'node')`,
+      )
+      .all(...values)
+    const { changes } = this.#database.prepare(`DELETE FROM blocks WHERE ${condition}`).run(...values)
+    const insert = this.#database.prepare(`INSERT OR IGNORE INTO blocks VALUES (?, ${PEAK_GRAIN}, ?, ?)`)
+    for (const { line_id: id = null, start = null, data } of days)
+      if (data instanceof Uint8Array)
+        insert.run(id, start, new Uint8Array(toPeaks(new Float32Array(data.slice().buffer)).buffer))
+    return Number(changes)
   }
 
   #usedBytes(): number {

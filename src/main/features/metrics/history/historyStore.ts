@@ -1,5 +1,13 @@
 // The metrics history of all clusters. Recent blocks are held in memory and flushed to the file, if there is one.
-import { blockMs, resolutions, ranges, type Resolution, type HistoryRange } from './resolutions.ts'
+import {
+  blockMs,
+  DAY_GRAIN,
+  PEAK_GRAIN,
+  resolutions,
+  ranges,
+  type Resolution,
+  type HistoryRange,
+} from './resolutions.ts'
 import {
   belongsTo,
   idOf,
@@ -37,6 +45,17 @@ export const mergeValues = (newer: Float32Array, older: Float32Array | undefined
   older?.length === newer.length
     ? newer.map((value, index) => (Number.isNaN(value) ? (older[index] ?? NaN) : value))
     : newer
+
+/** Reduces a node's block of 15-minute samples to the highest value of each metric. */
+export function toPeaks(values: Float32Array): Float32Array {
+  const { slots } = resolutions[DAY_GRAIN]
+  return Float32Array.from({ length: values.length / slots }, (_, measure) => {
+    const known = values
+      .subarray(measure * slots, (measure + 1) * slots)
+      .filter((each) => !Number.isNaN(each))
+    return known.length === 0 ? NaN : Math.max(...known)
+  })
+}
 
 /** The data from which charts are built. Each series has one value per metric for each entry in `times`. */
 export interface HistoryData {
@@ -81,6 +100,9 @@ export class HistoryStore {
         // polls are at least 20 s apart. Storing the repeated values would waste 100 MB of memory per hour
         // for 10,000 services.
         if (to + keptMs < Date.now() || (!isPersistent && paceMs >= 2 * slotMs)) continue
+        // The file derives the peaks from expiring blocks. Only the demo adds samples that are older.
+        const hasExpired = to + resolutions[DAY_GRAIN].keptMs < Date.now()
+        if (grain === PEAK_GRAIN && (key.kind !== 'node' || !hasExpired)) continue
         for (let slot = Math.floor(from / slotMs); slot * slotMs < to; slot++) {
           const ms = Math.min(to, (slot + 1) * slotMs) - Math.max(from, slot * slotMs)
           addToSlot(series, grain, slot, ms, values)
@@ -102,6 +124,7 @@ export class HistoryStore {
         ),
       )
       for (const { key, start, values } of this.#blocks(connectionId, subject, grain, first)) {
+        if (range === '1y' && key.kind !== 'node') continue
         const id = idOf(key)
         const series = totals.get(id) ?? {
           key,
@@ -109,7 +132,11 @@ export class HistoryStore {
           counts: new Uint16Array(measures.length * count),
         }
         totals.set(id, series)
-        accumulate({ start, values, grain }, first, stepMs, series, isCovered)
+        const block =
+          range === '1y' && grain === DAY_GRAIN
+            ? { start, values: toPeaks(values), grain: PEAK_GRAIN }
+            : { start, values, grain }
+        accumulate(block, first, stepMs, series, isCovered)
       }
     }
     // Drop the last point if it has no data, because its interval may have only just started.

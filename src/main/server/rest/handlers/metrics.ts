@@ -1,4 +1,5 @@
 import { contract } from '../../../../shared/contract/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
 import { metricsRange } from '../../../../shared/model/metrics.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
@@ -26,10 +27,16 @@ export const history = (kind: 'node' | 'service'): Handler => ({
     const { client, param, signal } = request
     const { range } = parseQuery(historyQuery, request)
     const connectionId = await resolveConnection(request)
-    const { id } =
-      kind === 'node'
-        ? await client.nodes.get({ connectionId, node: param(kind) }, { signal })
-        : await client.services.get({ connectionId, service: param(kind) }, { signal })
-    return data(await client.metrics.history({ connectionId, subject: { kind, id }, range }, { signal }))
+    const read = async (id: string) =>
+      data(await client.metrics.history({ connectionId, subject: { kind, id }, range }, { signal }))
+    return read(param(kind)).catch(async (error: unknown) => {
+      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+      // Only Docker can resolve a shortened ID.
+      const { id } =
+        kind === 'node'
+          ? await client.nodes.get({ connectionId, node: param(kind) }, { signal })
+          : await client.services.get({ connectionId, service: param(kind) }, { signal })
+      return read(id)
+    })
   },
 })
