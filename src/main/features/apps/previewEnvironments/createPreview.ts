@@ -172,11 +172,20 @@ export async function previewCreatePreview(
   const { secrets, networks } = environment
   await resolveAppResources(engine, plan.state, { app: name, domain, secrets, networks }, tools, '', signal)
   const removalTrigger = mark.pullRequest === null ? 'the branch is deleted' : 'the pull request closes'
+  const outcome = consequence(
+    'busy',
+    exists
+      ? `${name} will be rebuilt with the current preview settings.`
+      : `${name} will run 1 task and be available ${domain === '' ? 'on a free port of every node' : `at ${domain}`}.`,
+    exists
+      ? 'The preview’s volumes will keep their data. Settings changed directly on the preview will be overwritten.'
+      : domain === ''
+        ? ''
+        : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` Visitors must sign in as ${address.user}, with the same password as for the app.`}`,
+  )
   return {
     title: `Deploy ${originOf(mark)} as a preview of ${action.app}?`,
-    intro: mark.isFork
-      ? ''
-      : `To change what previews share with ${action.app}, open Previews ▸ Settings on the app’s page.`,
+    intro: `${outcome.text} ${outcome.detail}`.trim(),
     consequences: [
       ...(mark.isFork
         ? [
@@ -188,15 +197,8 @@ export async function previewCreatePreview(
           ]
         : []),
       consequence(
-        'busy',
-        exists
-          ? `${name} will be rebuilt with the current preview settings.`
-          : `${name} will run 1 task and be available ${domain === '' ? 'on a free port of every node' : `at ${domain}`}.`,
-        exists
-          ? 'The preview’s volumes will keep their data. Settings changed directly on the preview will be overwritten.'
-          : domain === ''
-            ? ''
-            : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` Visitors must sign in as ${address.user}, with the same password as for the app.`}`,
+        'idle',
+        `To change what previews share with ${action.app}, open Previews ▸ Settings on the app’s page.`,
       ),
       ...describeSharedResources(
         action.app,

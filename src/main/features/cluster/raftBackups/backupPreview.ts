@@ -8,7 +8,7 @@ import { readMembership } from '../../../core/docker/membership/swarmMembership.
 import { getNode, listNodes } from '../../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../../core/state/read/tasks.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { consequence, pluralize } from '../../../core/actions/previewText.ts'
+import { formatList, consequence, pluralize } from '../../../core/actions/previewText.ts'
 import { liveTasks } from '../../services/index.ts'
 import { previewStandaloneContainers } from '../engine/standaloneContainers.ts'
 import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupQuorumCheck.ts'
@@ -39,10 +39,9 @@ export async function backupPreview(
   assertCanBackUp(node, remaining, action.consent)
   const { services } = await getState()
   const tasks = liveTasks(await listNodeTasks(engine, node.id, signal))
-  const singleReplicaCount = tasks.filter(({ serviceId }) => {
-    const mode = services.get(serviceId)?.mode
-    return mode?.kind === 'replicated' && mode.replicas === 1
-  }).length
+  const singleReplicas = tasks
+    .flatMap(({ serviceId }) => services.get(serviceId) ?? [])
+    .flatMap(({ name, mode }) => (mode.kind === 'replicated' && mode.replicas === 1 ? name : []))
   const { hostname: name } = node
   const getNodeEngine = async (deadline: AbortSignal): Promise<Engine> => {
     if (membership.nodeId === node.id) return engine
@@ -55,7 +54,7 @@ export async function backupPreview(
     intro: `Docker on ${name} will stop for a few seconds while its Raft state is copied.`,
     consequences: [
       quorumConsequence(node, remaining),
-      taskConsequence(tasks.length, singleReplicaCount, name),
+      taskConsequence(tasks.length, singleReplicas, name),
       ...standalone,
       ...(membership.nodeId === node.id
         ? [
@@ -73,7 +72,7 @@ export async function backupPreview(
       ),
       ...(isAutolocked(swarm) ? autolockConsequences(name) : []),
       consequence(
-        'hold',
+        'warn',
         'The backup contains all of the swarm’s secrets and its CA key.',
         'The backup will be stored in Swarmdeck’s data folder, readable only by your account. Anyone with this file can control the swarm.',
       ),
@@ -108,12 +107,12 @@ function quorumConsequence({ hostname: name, manager }: SwarmNode, remaining: Re
   )
 }
 
-function taskConsequence(tasks: number, singleReplicaCount: number, name: string): Consequence {
+function taskConsequence(tasks: number, singleReplicas: readonly string[], name: string): Consequence {
   if (tasks === 0) return consequence('ok', `No tasks are running on ${name}.`)
   const singleReplicaNote =
-    singleReplicaCount === 0
+    singleReplicas.length === 0
       ? ''
-      : ` ${pluralize(singleReplicaCount, 'service')} ${singleReplicaCount === 1 ? 'has its' : 'have their'} only replica on this node.`
+      : ` ${formatList(singleReplicas, 12)} ${singleReplicas.length === 1 ? 'has its' : 'have their'} only replica on this node.`
   return consequence(
     'warn',
     `${pluralize(tasks, 'task')} will stop on ${name}.`,
@@ -128,7 +127,7 @@ const autolockConsequences = (name: string): Consequence[] => [
     'If Swarmdeck exits while the node is still locked, unlock the node manually.',
   ),
   consequence(
-    'hold',
+    'warn',
     'Restoring this backup requires the current unlock key.',
     'Autolock is on. Keep the current key as long as you keep the backup. If you rotate the key, the backup will still need the old key.',
   ),
