@@ -19,7 +19,7 @@ export class ActionDialog {
     this.root = page.getByRole('dialog')
     this.title = this.root.getByRole('heading', { level: 2 })
     this.warnings = this.root.getByRole('list', { name: 'Warnings' }).getByRole('listitem')
-    this.consequences = this.root.locator('form > p, li')
+    this.consequences = this.root.locator('form > p, li, [aria-label="Affected services"] tbody tr')
     this.commands = this.root
       .getByRole('group', { name: 'Docker command', includeHidden: true })
       .locator('code')

@@ -243,6 +243,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     ? createLease(store.database, 'background', deps.host, deps.log)
     : null
   const nodes = createNodesFeature(core, {
+    operations: operations.operations,
+    previewAction: operations.preview,
     // Watch only clusters whose metrics are recorded. Skip the demo, because its node addresses are fake.
     watched: () =>
       background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],

@@ -86,7 +86,7 @@ test('a drain offers a move, and never starts a service on its old copy', LAB, a
   await screen.goTo('nodes/node2')
   await screen.button('Drain…').click()
   await expect(dialog.warnings.filter({ hasText: 'shop_files' }).first()).toBeVisible(SLOW)
-  await expect(dialog.button('Move shop_files…')).toBeVisible()
+  await expect(dialog.root.getByRole('combobox', { name: 'Move all to' })).toBeVisible()
   const drain = await swarm.accept('node.drain')
   expect(await swarm.findNode('shop_files')).toBe('')
   await swarm.undo(drain)

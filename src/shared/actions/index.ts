@@ -71,7 +71,8 @@ function getDescription({ kind }: { readonly kind: ActionKind }): Description {
 export const offers: readonly Offer<ActionInput>[] = [...byKind.values()].flatMap((each) => each.offers ?? [])
 
 /** Whether an automation rule may run the action repeatedly. */
-export const mayRepeat = (input: ActionInput): boolean => getDescription(input).repeats === true
+export const mayRepeat = (input: ActionInput): boolean =>
+  getDescription(input).repeats === true && (input.kind !== 'node.drain' || input.moveTo === undefined)
 
 export const storesSecretsInRule = (input: ActionInput): boolean =>
   getDescription(input).storesSecretsInRule === true

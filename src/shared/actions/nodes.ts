@@ -126,6 +126,8 @@ export const drainNode = describeAction(
     node: reference,
     from: availability.optional(),
     scaleUpFirst: z.boolean().default(false),
+    /** Before the drain, moves the services that have data on the node to this node. */
+    moveTo: reference.optional(),
     together,
     acceptDataLoss,
   }),
@@ -141,7 +143,13 @@ export const drainNode = describeAction(
       },
     ],
     verb: () => 'Drain',
-    labels: ({ node, scaleUpFirst }) => {
+    labels: ({ node, scaleUpFirst, moveTo }) => {
+      if (moveTo !== undefined)
+        return onNode(
+          node,
+          `Moving all from ${node} to ${moveTo}`,
+          `move its services to ${moveTo} before a drain`,
+        )
       const suffix = scaleUpFirst ? ', starting replacement tasks first' : ''
       return onNode(node, `Draining ${node}`, `drain and wait until the node has no tasks${suffix}`)
     },

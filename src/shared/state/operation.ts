@@ -13,8 +13,29 @@ export const consequence = z.object({
   text: z.string(),
   /** Further explanation. May be empty. */
   detail: z.string(),
+  /** The service that it applies to. A dialog shows several services as one table. */
+  service: z.string().optional(),
+  /** `text` without the service's name, so that several services can share it. */
+  brief: z.string().optional(),
+  /** Set if other code must recognize the consequence. */
+  code: z.string().optional(),
 })
 export type Consequence = z.infer<typeof consequence>
+
+/** The facts about one service in the table of a preview. */
+const serviceRow = z.object({
+  /** Services that move together share a row. */
+  name: z.string(),
+  /** The current and the new version of its image. */
+  now: z.string().optional(),
+  after: z.string().optional(),
+  /** True if the registry has confirmed that the service runs the newest image. */
+  isCurrent: z.boolean().optional(),
+  /** The size of the data to copy. */
+  bytes: z.number().optional(),
+  result: z.string().optional(),
+})
+export type ServiceRow = z.infer<typeof serviceRow>
 
 /** What happens to one service's tasks when a node is drained. */
 export const serviceRelocation = z.object({
@@ -67,6 +88,7 @@ export const actionPreview = z.object({
   title: z.string(),
   intro: z.string(),
   consequences: z.array(consequence),
+  services: z.array(serviceRow).optional(),
   /** The equivalent Docker commands. */
   commands: z.array(z.string()),
   /** The button label, such as `Drain node3`. */
@@ -99,6 +121,8 @@ export const actionPreview = z.object({
   lostValues: z.array(z.string()).optional(),
   /** For `service.move`, if there is data to copy. */
   copy: copyEstimate.optional(),
+  /** For `service.move`, the requested service and those that share its data. */
+  movedServices: z.array(z.string()).optional(),
   advice: z.array(advice).optional(),
   ...risks.shape,
   /** Set if the action would be refused. A preview may also throw its refusal. */

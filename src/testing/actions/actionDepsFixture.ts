@@ -91,6 +91,13 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     createMountFolder: async () => {},
     checkNewMount: async () => ({ noCopy: false, warnings: [] }),
     setup: unexpected('a setup'),
+    previewAction: unexpected('another preview'),
+    operations: {
+      run: unexpected('another action'),
+      find: () => undefined,
+      detach: unexpected('a stop'),
+      subscribe: () => () => {},
+    },
     logins: unexpected('registry credentials'),
     savedCredentials: () => null,
     buildLogins: async () => null,

@@ -8,6 +8,16 @@ export const consequence = (tone: Consequence['tone'], text: string, detail = ''
   detail,
 })
 
+/**
+ * Puts a consequence into the service's row, if the preview names several services.
+ * @param brief the sentence without the service's name
+ */
+export const forService = (service: string, about: Consequence, brief?: string): Consequence => ({
+  ...about,
+  service,
+  ...(brief !== undefined && { brief }),
+})
+
 /** Returns text such as `1 task` or `3 tasks`. */
 export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
   `${count} ${count === 1 ? singular : plural}`

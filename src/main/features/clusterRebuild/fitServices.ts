@@ -3,7 +3,7 @@ import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { addToNode, assignTasks, findPlacementFailure, loadsOf } from '../../../shared/swarm/placement.ts'
-import { consequence } from '../../core/actions/previewText.ts'
+import { forService, consequence } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { formatPlacementFailures, toPlaceable } from '../services/index.ts'
@@ -56,7 +56,11 @@ export async function fitServices<Planned extends PlannedService>(
     services,
     notes: [
       ...[...unplaced].map(([name, { summary, reason }]) =>
-        consequence('bad', `${name} will be created, but ${summary}.`, `${reason}.`),
+        forService(
+          name,
+          consequence('bad', `${name} will be created, but ${summary}.`, `${reason}.`),
+          `Will be created, but ${summary}.`,
+        ),
       ),
       ...images.notes,
     ],

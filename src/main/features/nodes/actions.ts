@@ -13,6 +13,9 @@ import { planDrain } from './drain/drainPlan.ts'
 import { findMissingImages } from './drain/missingImages.ts'
 import { drainPreview } from './drain/drainPreview.ts'
 import { readDrainContext } from './drain/drainContext.ts'
+import { moveAll } from './drain/moveAll.ts'
+import { previewMoveAll } from './drain/moveAllPreview.ts'
+import type { NodeTools } from './nodeTools.ts'
 import { labelsPreview } from './labelsPreview.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { openPort as openPortAction } from './network/openPortAction.ts'
@@ -58,7 +61,7 @@ async function proposeNodeChange(
   return { node: { after: { ...node, ...change }, ...options } }
 }
 
-const availability = defineAction<'node.availability'>({
+const availability = defineAction<'node.availability', NodeTools>({
   propose: async (action, context) =>
     action.availability === 'drain' ? proposeNodeChange(action.node, context, { availability: 'drain' }) : {},
   preview: async (action, context) => {
@@ -123,16 +126,23 @@ const role = defineAction<'node.role'>({
   },
 })
 
-const drain = defineAction<'node.drain'>({
-  propose: ({ node, together }, context) =>
-    proposeNodeChange(node, context, { availability: 'drain' }, { alsoDrained: together }),
+const drain = defineAction<'node.drain', NodeTools>({
+  // With `moveTo`, the moves and the final drain are each checked when they start.
+  propose: async ({ node, together, moveTo }, context) =>
+    moveTo === undefined
+      ? proposeNodeChange(node, context, { availability: 'drain' }, { alsoDrained: together })
+      : {},
   preview: async (action, { engine, tools, signal }) => {
+    const { moveTo } = action
+    if (moveTo !== undefined) return previewMoveAll({ ...action, moveTo }, { engine, tools, signal })
     const context = await readDrainContext(engine, await tools.clusterState(signal), action, signal)
     const plan = await runInSlices(planDrain(context))
     return drainPreview(action, context, plan, await findMissingImages(plan, tools, signal))
   },
   run: async (action, context) => {
     await waitForLeader(context)
+    const { moveTo } = action
+    if (moveTo !== undefined) return moveAll({ ...action, moveTo }, context)
     return drainNode(context.engine, action, context.tools, context.signal)
   },
 })

@@ -46,14 +46,14 @@ export { describeRoleEffects } from './roles/roleEffects.ts'
 export { waitForManagers, waitForNewManagers } from './roles/waitForManagers.ts'
 export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 
-interface NodesFeatureDeps {
+interface NodesFeatureDeps extends Pick<NodeTools, 'operations' | 'previewAction'> {
   /** Returns the IDs of the connections for which this process runs scheduled network tests. */
   readonly watched: () => readonly string[]
 }
 
 export function createNodesFeature(
   { deps, store, clusters, nodeConnections }: Core,
-  { watched: getMonitoredIds }: NodesFeatureDeps,
+  { watched: getMonitoredIds, operations, previewAction }: NodesFeatureDeps,
 ) {
   const network = new NetworkMonitor({
     store: createNetworkTestStore(store.database),
@@ -68,6 +68,8 @@ export function createNodesFeature(
     saveOverlayTest: network.addOverlay.bind(network),
     actions: bindTools(nodeActions, (tools): NodeTools => ({
       ...tools,
+      operations,
+      previewAction,
       network: {
         remedy: (nodeId, port) => network.remedy(tools.connection.id, nodeId, port),
         test: () => network.test(tools.connection.id),

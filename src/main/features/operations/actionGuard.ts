@@ -6,7 +6,7 @@ import type { ActionPreview, Advice } from '../../../shared/state/operation.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { consequence } from '../../core/actions/previewText.ts'
+import { consequence, forService } from '../../core/actions/previewText.ts'
 import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -64,15 +64,14 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     const problems = [...new Map(all.map((each) => [each.message, each])).values()]
     const risks = listRisks(problems)
     const dataRisks = [...(body.dataRisks ?? []), ...(risks.dataRisks ?? [])]
-    const warnings = problems.flatMap(({ harm, code, severity, message, hint }) =>
-      harm === undefined
-        ? consequence(
-            severity === 'error' || preventsStart({ code }) ? 'bad' : severity === 'note' ? 'ok' : 'warn',
-            message,
-            hint,
-          )
-        : [],
-    )
+    const names = new Set(results.flatMap(({ services }) => services.map(({ name }) => name)))
+    const warnings = problems.flatMap(({ harm, code, severity, message, hint, item }) => {
+      if (harm !== undefined) return []
+      const tone =
+        severity === 'error' || preventsStart({ code }) ? 'bad' : severity === 'note' ? 'ok' : 'warn'
+      const warning = consequence(tone, message, hint)
+      return item !== null && names.has(item) ? forService(item, warning) : warning
+    })
     const pinNotices = results.flatMap(({ assessments, nodes }) =>
       assessments
         .filter(({ needsPin }) => needsPin)

@@ -81,6 +81,7 @@ export function createOperationsFeature(
       })
   return {
     operations,
+    preview: guard.preview.bind(guard),
     /** The operations that a previous Swarmdeck process left unfinished. */
     interrupted,
     failures: resumer.checks,

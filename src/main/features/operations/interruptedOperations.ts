@@ -29,7 +29,7 @@ export type RemainingEffect =
 
 /** Whether the operation pauses or drains a node. */
 export const emptiesNode = ({ action }: Operation): boolean =>
-  action.kind === 'node.drain' || action.kind === 'node.remove'
+  (action.kind === 'node.drain' && action.moveTo === undefined) || action.kind === 'node.remove'
 
 /** @param state null if Swarmdeck has not connected to the cluster yet */
 export function getRemainingEffect(operation: Operation, state: ClusterState | null): RemainingEffect {
@@ -53,6 +53,8 @@ export function getRemainingEffect(operation: Operation, state: ClusterState | n
       detail: `If ${action.service} was already switched to ${action.node}, Swarmdeck will complete the move. Otherwise, the move will be reverted`,
       undo,
     }
+  if (action.kind === 'node.drain' && action.moveTo !== undefined)
+    return { detail: 'Repeat the action to move the remaining services and drain the node', undo }
   if (action.kind === 'cluster.rebuild') return { detail: 'Run the restore again to continue', undo }
   if (action.kind === 'service.exec')
     return { detail: 'The command may still be running in its container', undo }

@@ -22,6 +22,7 @@ import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { checkAutoRollback } from './checkAutoRollback.ts'
 import { compareLocalBuilds } from './compareLocalBuilds.ts'
+import { describeVersions, readNewestDigest } from './describeVersions.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
@@ -95,7 +96,12 @@ function describeCredentials(
   return [consequence('idle', text, detail)]
 }
 
-export function imagePreview(action: ImageAction, context: ServiceContext): PreviewBody {
+/** @param digest the digest of the new image. Null if the lookup failed, and undefined if there was none. */
+export function imagePreview(
+  action: ImageAction,
+  context: ServiceContext,
+  digest?: string | null,
+): PreviewBody {
   const { name } = context.service
   const current = imageOf(context.raw.Spec)
   if (action.from !== undefined && action.from !== current)
@@ -108,11 +114,14 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
   const target = newBuild
     ? `the image ${newBuild}`
     : `${isSameTag ? 'the newest build of ' : ''}${withoutDigest(requestedImage)}`
+  const row = digest === undefined ? null : describeVersions(name, current, action.image, digest)
+  const isNewBuild = Boolean(digest) && parseImage(current).digest !== null && row?.isCurrent === false
   return {
+    ...(row && { services: [{ ...row, isCurrent: row.isCurrent && skipsSameImage(action) }] }),
     title: `Update ${name} to ${target}?`,
     intro: '',
     consequences: [
-      ...describeRestart(action, context, isSameTag),
+      ...describeRestart(action, context, isSameTag && !isNewBuild),
       consequence(
         'idle',
         `The service currently runs ${oldBuild ? `the image ${oldBuild}` : withoutDigest(current)}.`,
@@ -128,10 +137,7 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
   }
 }
 
-/**
- * Describes which tasks would restart. This does not ask the registry whether the image has changed, because
- * previews refresh often and Docker Hub counts each lookup as a pull.
- */
+/** @param isSameTag whether the image may turn out to be unchanged */
 function describeRestart(action: ImageAction, context: ServiceContext, isSameTag: boolean): Consequence[] {
   const current = imageOf(context.raw.Spec)
   const restart = describeRollingUpdate(context, summarizeSpec(context.raw.Spec).update)
@@ -179,11 +185,13 @@ export const image = defineAction<'service.image'>({
   preview: async (requested, context) => {
     const { Spec: spec } = await readService(context.engine, requested.service, context.signal)
     const action = await withTargetImage(requested, spec, context, true)
+    const mayLookUp = requested.newest !== undefined && context.tools.caller.access?.role !== 'viewer'
+    const digest = mayLookUp ? await readNewestDigest(action.image, context) : undefined
     return previewServiceAndStackFile(
       context,
       action,
       (each) => applyImage(each, action),
-      (context) => imagePreview({ ...action, newest: requested.newest }, context),
+      (context) => imagePreview({ ...action, newest: requested.newest }, context, digest),
     )
   },
   /** Changes ContainerSpec.Image and, like the Docker CLI, Placement.Platforms. */

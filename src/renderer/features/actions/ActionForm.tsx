@@ -14,7 +14,13 @@ import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { useSaveAsRule } from './useSaveAsRule.tsx'
 import type { TriggerValues } from '../ruleTriggers/useTrigger.ts'
 import { ScheduleOptions, TriggerMenuItems, TriggerPicker } from '../ruleTriggers/TriggerFields.tsx'
-import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
+import {
+  provisionalTitle,
+  targetOf,
+  mergeOutdated,
+  mergePreviews,
+  isCurrent as isUpToDate,
+} from './actionLabels.ts'
 import { RiskNotice, omitRiskError, useRiskConsent } from './RiskNotice.tsx'
 import { AdviceText } from './AdviceText.tsx'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
@@ -135,7 +141,14 @@ function PreviewedForm(props: ActionFormProps) {
     isCurrent,
     error,
     retry,
-  } = usePreview(connectionId, previewActions, isInputReady && !isDebouncing, cacheKeyActions)
+    skipped,
+  } = usePreview(
+    connectionId,
+    previewActions,
+    isInputReady && !isDebouncing,
+    cacheKeyActions,
+    !isEditing && kind === 'now',
+  )
   const preview = isInputReady ? latestPreview : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
@@ -203,9 +216,14 @@ function PreviewedForm(props: ActionFormProps) {
           preview?.stackFile === undefined ? actions : withStackFile(actions, changesFile)
         if (!isNonEmpty(submittedActions)) return
         if (isLater) ruleSaver.save(preview?.confirm ?? props.confirm, props.ruleActions ?? submittedActions)
-        else run.run(submittedActions.map((each) => consent.apply(withConfirmationName(each, typedName))))
+        else
+          run.run(
+            submittedActions.map((each) => consent.apply(withConfirmationName(each, typedName))),
+            skipped,
+          )
       }}
       intro={isAutoscaling ? undefined : preview?.intro}
+      services={actions.length === 1 && first?.kind === 'service.image' ? [] : (preview?.services ?? [])}
       changed={preview?.settings?.changed ?? []}
       consequences={isAutoscaling ? [] : [...(preview?.consequences ?? []), ...toNotes(note)]}
       commands={isAutoscaling ? [] : (preview?.commands ?? [])}
@@ -228,6 +246,7 @@ function PreviewedForm(props: ActionFormProps) {
           : isConsentMissing ||
             isPreviewPending ||
             (asksForLines && !willAddLines) ||
+            skipped.length === actions.length ||
             preview === null ||
             error !== null ||
             (isLater ? trigger.when === null || ruleSaver.placement.isBlocked : consent.isMissing)
@@ -309,18 +328,19 @@ export interface RunActions {
   readonly error: AppErrorData | null
   /** The error heading for a bulk action. Undefined for a single action. */
   readonly errorTitle: string | undefined
-  readonly run: (actions: readonly ActionInput[]) => void
+  /** @param skipped the indexes of the actions that would change nothing */
+  readonly run: (actions: readonly ActionInput[], skipped?: readonly number[]) => void
   readonly reset: () => void
 }
 
 interface RunState {
   readonly busy: boolean
-  /** The operations of the actions accepted so far. A retry skips those actions. */
-  readonly accepted: readonly Operation[]
+  /** The operations of the actions accepted so far, by index. A retry skips those actions. */
+  readonly accepted: ReadonlyMap<number, Operation>
   readonly error: AppErrorData | null
   readonly errorTitle: string | undefined
 }
-const idle: RunState = { busy: false, accepted: [], error: null, errorTitle: undefined }
+const idle: RunState = { busy: false, accepted: new Map(), error: null, errorTitle: undefined }
 
 /** @param onDone called once Docker has accepted all actions, which may still be in progress */
 export function useRunActions(
@@ -331,31 +351,31 @@ export function useRunActions(
   const origin = useContext(ActionOriginContext)
   const [state, setState] = useState(idle)
 
-  const runRemaining = async (actions: readonly ActionInput[], alreadyAccepted: readonly Operation[]) => {
-    const accepted = [...alreadyAccepted]
+  const runRemaining = async (actions: readonly ActionInput[], skipped: readonly number[]) => {
+    const accepted = new Map(state.accepted)
     for (const [index, action] of actions.entries()) {
-      if (index < alreadyAccepted.length) continue
+      if (accepted.has(index) || skipped.includes(index)) continue
       try {
-        accepted.push(await client.actions.run({ connectionId, action, ...origin }))
+        accepted.set(index, await client.actions.run({ connectionId, action, ...origin }))
       } catch (error) {
         const title =
           actions.length > 1
-            ? `The action on ${targetOf(action)} was rejected. Actions already started: ${index} of ${actions.length}.`
+            ? `The action on ${targetOf(action)} was rejected. Actions already started: ${accepted.size} of ${actions.length - skipped.length}.`
             : undefined
         setState({ busy: false, accepted, error: errorData(error), errorTitle: title })
         return
       }
     }
     setState(idle)
-    onDone(accepted)
+    onDone([...accepted.values()])
   }
   return {
     busy: state.busy,
     error: state.error,
     errorTitle: state.errorTitle,
-    run: (actions) => {
+    run: (actions, skipped = []) => {
       setState({ ...state, busy: true, error: null, errorTitle: undefined })
-      void runRemaining(actions, state.accepted)
+      void runRemaining(actions, skipped)
     },
     reset: () => setState({ ...state, error: null, errorTitle: undefined }),
   }
@@ -368,6 +388,8 @@ export interface Preview {
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
   readonly retry: () => void
+  /** The indexes of the actions that the preview leaves out. */
+  readonly skipped: readonly number[]
 }
 
 const REFETCH_INTERVAL_MS = 5_000
@@ -387,12 +409,14 @@ const MIN_REFETCH_MS = 1_500
  * Loads the previews of the actions and merges them into one.
  * @param enabled false while a field is invalid
  * @param redactedActions the same actions without tokens and keys, used as the cache key
+ * @param skipsCurrent whether a bulk update leaves out the services that run their newest image
  */
 export function usePreview(
   connectionId: string,
   actions: readonly ActionInput[],
   enabled = true,
   redactedActions: readonly ActionInput[] = actions,
+  skipsCurrent = false,
 ): Preview {
   const client = useClient()
   const origin = useContext(ActionOriginContext)
@@ -416,9 +440,9 @@ export function usePreview(
   const signature = previews.map((each) => each.asOf).join()
   // `previews` is a new array on every render, so depend on the previews' timestamps instead.
   const merged = useMemo(
-    () => (isNonEmpty(actions) ? mergePreviews(actions, previews) : null),
+    () => (isNonEmpty(actions) ? (skipsCurrent ? mergeOutdated : mergePreviews)(actions, previews) : null),
     // oxlint-disable-next-line react/exhaustive-deps
-    [actions, signature, previews.length],
+    [actions, signature, previews.length, skipsCurrent],
   )
   const [lastPreview, setLastPreview] = useState<ActionPreview | null>(null)
   if (merged !== null && merged !== lastPreview) setLastPreview(merged)
@@ -429,6 +453,9 @@ export function usePreview(
       ? errorData(failedQuery.error)
       : (previews.find((each) => each.refusal)?.refusal ?? null),
     retry: () => void refetch(),
+    skipped: results.flatMap(({ data }, index) =>
+      skipsCurrent && results.length > 1 && isUpToDate(data) ? index : [],
+    ),
   }
 }
 

@@ -11,6 +11,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { Fixes } from '../../ui/notice/Fixes.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
+import { ServiceTable } from '../../ui/dialog/ServiceTable.tsx'
 import { Details } from '../../ui/dialog/Details.tsx'
 
 type Risk = Omit<DataRisk, 'volumes'> & { readonly isOutage: boolean }
@@ -82,6 +83,10 @@ export function RiskNotice({
   const { risks, isAccepted, setAccepted, onFixed } = consent
   if (risks.length === 0) return null
   const fixable = risks.filter((risk) => findFix(risk) !== null)
+  const byService = Map.groupBy(risks, ({ service }) => service)
+  const hasTable = byService.size > 1
+  const fixButtons = (all: readonly Risk[]) =>
+    all.map((risk) => <FixButton key={risk.text} connectionId={connectionId} risk={risk} onFixed={onFixed} />)
   const losesData = risks.some(({ isOutage }) => !isOutage)
   const unexplained = risks.filter(({ text }) => !explained.includes(text))
   const advice = [...new Map(unexplained.map((risk) => [risk.detail, risk])).values()].map(
@@ -95,20 +100,30 @@ export function RiskNotice({
   return (
     <AttentionNotice
       tone="warn"
-      title={risks.map(({ text }) => (
-        <Box key={text} component="span" display="block">
-          {text}
-        </Box>
-      ))}
-      actions={
-        fixable.length === 0
-          ? undefined
-          : fixable.map((risk) => (
-              <FixButton key={risk.text} connectionId={connectionId} risk={risk} onFixed={onFixed} />
+      title={
+        hasTable
+          ? `${byService.size} services ${losesData ? 'are at risk' : 'would go down'}.`
+          : risks.map(({ text }) => (
+              <Box key={text} component="span" display="block">
+                {text}
+              </Box>
             ))
       }
+      actions={hasTable || fixable.length === 0 ? undefined : fixButtons(fixable)}
     >
       <Stack gap={6}>
+        {hasTable && (
+          <ServiceTable
+            label="Services at risk"
+            rows={[...byService].map(([name, own]) => ({
+              name,
+              tone: null,
+              results: [],
+              result: own.map(({ text }) => text).join(' '),
+            }))}
+            renderFix={(name) => <div>{fixButtons(byService.get(name) ?? [])}</div>}
+          />
+        )}
         {/* The advice for data lists several remedies, which would hide the other warnings. */}
         {losesData && advice.length > 0 ? <Details label="What to do">{advice}</Details> : advice}
         {isRule && <p>The rule will fail as long as this risk exists.</p>}

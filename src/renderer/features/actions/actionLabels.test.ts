@@ -31,22 +31,20 @@ describe('mergePreviews', () => {
 
   it('names the target of each consequence, and lists every command', () => {
     const merged = mergePreviews([removal('web'), removal('api')], [first, second])
-    expect(merged?.consequences.map((each) => each.text)).toEqual([
-      'web: 2 tasks stop.',
-      'api: 2 tasks stop.',
-    ])
+    expect(merged?.consequences.map((each) => each.service)).toEqual(['web', 'api'])
     expect(merged?.commands).toEqual(['docker service rm web', 'docker service rm api'])
     expect(merged?.typedName).toBe('2 services')
     expect(merged?.asOf).toBe(second.asOf)
   })
 
-  it('lists a shared consequence once', () => {
+  it('lists a consequence that nodes share once', () => {
     const shared = { tone: 'bad', text: 'web and api are the last ones.', detail: '' } as const
     const [one, two] = [first, second].map((each) => ({
       ...each,
       consequences: [...each.consequences, shared],
     }))
-    const merged = mergePreviews([removal('web'), removal('api')], [one ?? first, two ?? second])
+    const drain = (node: string): ActionInput => ({ kind: 'node.drain', node })
+    const merged = mergePreviews([drain('web'), drain('api')], [one ?? first, two ?? second])
     expect(merged?.consequences.map((each) => each.text)).toEqual([
       'web: 2 tasks stop.',
       'web and api are the last ones.',

@@ -1,5 +1,6 @@
 // Labels for actions whose preview has not loaded yet, and for bulk actions.
 import { formatList } from '../../ui/format.ts'
+import { withName } from '../../ui/dialog/toServiceTable.ts'
 import { verbOf, type ActionInput } from '../../../shared/actions/index.ts'
 import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 
@@ -44,20 +45,49 @@ export function provisionalTitle(actions: readonly [ActionInput, ...ActionInput[
 
 /** Describes the targets of a bulk action, such as `3 services`. */
 export const formatBulkTargets = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
-  `${actions.length} ${actions[0].kind.replace(/\..*/, '')}s`
+  `${actions.length} ${actions[0].kind.replace(/\..*/, '')}${actions.length === 1 ? '' : 's'}`
 
 /** The button label for a bulk action, as in `Restart 3 services`. */
 export const formatBulkLabel = (actions: readonly [ActionInput, ...ActionInput[]]): string =>
   `${verbOf(actions[0])} ${formatBulkTargets(actions)}`
 
-/** Merges the previews of several actions, and prefixes each consequence with its target's name. */
+export const isCurrent = (preview: ActionPreview | undefined): boolean =>
+  preview?.services?.[0]?.isCurrent === true
+
+/** Like `mergePreviews`, but leaves out the services that already run their newest image. */
+export function mergeOutdated(
+  actions: readonly [ActionInput, ...ActionInput[]],
+  previews: readonly ActionPreview[],
+): ActionPreview | null {
+  const all = mergePreviews(actions, previews)
+  const count = previews.filter(isCurrent).length
+  if (all === null || actions.length === 1 || count === 0) return all
+  const [first, ...rest] = actions.filter((_, index) => !isCurrent(previews[index]))
+  const outdated = previews.filter((each) => !isCurrent(each))
+  if (first === undefined) {
+    const intro = `All ${count} services run their newest image.`
+    return { ...all, intro, services: [], consequences: [], commands: [], note: null, advice: [] }
+  }
+  const intro = `${count} more ${count === 1 ? 'service is' : 'services are'} up to date, and will not change.`
+  return { ...joinPreviews([first, ...rest], outdated, all), intro }
+}
+
+/** Merges the previews of several actions. Each consequence names its target. */
 export function mergePreviews(
   actions: readonly [ActionInput, ...ActionInput[]],
   previews: readonly ActionPreview[],
 ): ActionPreview | null {
   const [first] = previews
   if (first === undefined || previews.length < actions.length) return null
-  if (previews.length === 1) return first
+  return previews.length === 1 ? first : joinPreviews(actions, previews, first)
+}
+
+function joinPreviews(
+  actions: readonly [ActionInput, ...ActionInput[]],
+  previews: readonly ActionPreview[],
+  first: ActionPreview,
+): ActionPreview {
+  const areServices = actions.every((action) => 'service' in action)
   const names = previews.map((preview, index) => preview.subject ?? targetOf(actions[index] ?? actions[0]))
   const places = previews.flatMap((preview, index) =>
     (preview.places ?? []).map((each) => ({ ...each, service: `${each.service} on ${names[index] ?? ''}` })),
@@ -66,13 +96,15 @@ export function mergePreviews(
   const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
   return {
     title: `${formatBulkLabel(actions)}?`,
-    intro: `${formatList(names)}.`,
+    intro: areServices ? '' : `${formatList(names)}.`,
+    services: areServices ? names.map((name, index) => previews[index]?.services?.[0] ?? { name }) : [],
     consequences: deduplicate(
       previews.flatMap((preview, index) =>
-        preview.consequences.map((each) => ({
-          ...each,
-          text: withName(names[index] ?? '', each.text),
-        })),
+        preview.consequences.map((each) =>
+          areServices
+            ? { service: names[index], ...each }
+            : { ...each, text: withName(names[index] ?? '', each.text) },
+        ),
       ),
     ),
     commands: previews.flatMap((preview) => preview.commands),
@@ -98,7 +130,5 @@ export function mergePreviews(
 
 /** Removes duplicates. In a bulk action, the previews of several targets can list the same consequence. */
 const deduplicate = (all: readonly Consequence[]): Consequence[] => [
-  ...new Map(all.map((each) => [`${each.text}${each.detail}`, each])).values(),
+  ...new Map(all.map((each) => [`${each.service}${each.text}${each.detail}`, each])).values(),
 ]
-
-const withName = (name: string, text: string): string => (text.includes(name) ? text : `${name}: ${text}`)

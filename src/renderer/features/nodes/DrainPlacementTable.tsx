@@ -5,7 +5,7 @@ import { formatCount, formatList } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
-import classes from './DrainPlacementTable.module.css'
+import classes from '../../ui/dialog/ServiceTable.module.css'
 
 const outcomes: Readonly<Record<ServiceRelocation['fate'], LabeledStatus>> = {
   nowhere: { status: 'bad', word: 'No eligible node' },

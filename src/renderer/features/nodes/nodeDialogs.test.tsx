@@ -201,8 +201,8 @@ describe('draining', () => {
       [move],
     )
     await screen.findByText('2 tasks move.')
-    await screen.findByRole('status', { name: 'Moves' })
-    expect(screen.getByRole('button', { name: /^Move/ })).toHaveTextContent('Move wiki…')
+    await screen.findByText('You can start the drain when every move has finished.')
+    expect(screen.getByRole('combobox', { name: 'Move all to' })).toBeVisible()
     expect(await button('Drain node3')).toBeDisabled()
   })
 })

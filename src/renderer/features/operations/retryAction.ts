@@ -10,7 +10,12 @@ export function getRetryAction({ action, target, state }: Operation): ActionInpu
   if (state !== 'stopped' && state !== 'failed') return null
   switch (action.kind) {
     case 'node.drain':
-      return { kind: 'node.drain', node: target.id ?? action.node, scaleUpFirst: action.scaleUpFirst }
+      return {
+        kind: 'node.drain',
+        node: target.id ?? action.node,
+        scaleUpFirst: action.scaleUpFirst,
+        moveTo: action.moveTo,
+      }
     case 'node.remove':
       return {
         kind: 'node.remove',

@@ -14,8 +14,6 @@ interface MoveDialogProps extends Pick<
 > {
   /** If `action.node` is empty, the user chooses the destination node in the dialog. */
   readonly action: Extract<ActionInput, { readonly kind: 'service.move' }>
-  /** The IDs or hostnames of the nodes that the user is about to drain. */
-  readonly draining?: readonly string[]
 }
 
 export function MoveDialog(props: MoveDialogProps) {
@@ -23,13 +21,13 @@ export function MoveDialog(props: MoveDialogProps) {
   return <ClusterContext value={store}>{store !== null && <MoveForm {...props} />}</ClusterContext>
 }
 
-function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
+function MoveForm({ action, ...props }: MoveDialogProps) {
   const state = useCluster()
   const service = serviceOf(state, action.service)
   const targets = listMoveTargets(state.nodes, {
     tasks: state.tasksByService.get(service?.id ?? '') ?? [],
     freeDisk: useFreeDiskSpace(),
-    draining,
+    draining: [],
   })
   const available = targets.filter(({ disabled }) => !disabled)
   const form = useFormState({

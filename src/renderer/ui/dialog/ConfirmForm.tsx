@@ -13,11 +13,13 @@ import {
   type ReactNode,
 } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/state/operation.ts'
+import type { Consequence, ServiceRow } from '../../../shared/state/operation.ts'
 import type { PlanField } from '../../../shared/model/swarm/stack.ts'
 import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from '../CommandLine.tsx'
 import { ConsequenceList, splitConsequences } from './ConsequenceList.tsx'
+import { ServiceTable } from './ServiceTable.tsx'
+import { toServiceTable } from './toServiceTable.ts'
 import { Details } from './Details.tsx'
 import { ErrorNotice } from '../notice/ErrorNotice.tsx'
 import { useFormState } from '../form/useFormState.ts'
@@ -33,6 +35,8 @@ export interface ConfirmFormProps {
   readonly intro?: ReactNode
   /** Only `bad` and `warn` consequences are shown outside Details. A `bad` one makes the action destructive. */
   readonly consequences?: readonly Consequence[]
+  /** Facts for the table, which also shows the consequences that name a service. */
+  readonly services?: readonly ServiceRow[]
   /** The changed settings with their old and new values. */
   readonly changed?: readonly PlanField[]
   readonly commands?: readonly string[]
@@ -83,6 +87,7 @@ export function ConfirmForm({
   onConfirm,
   intro,
   consequences = [],
+  services = [],
   changed = [],
   commands = [],
   typedName = null,
@@ -111,9 +116,10 @@ export function ConfirmForm({
   })
   const { enteredName } = form.values
   const footer = useDialogAnchor()
-  const { warnings, notes: allNotes } = splitConsequences(consequences)
+  const { rows, rest } = toServiceTable(consequences, services)
+  const { warnings, notes: allNotes } = splitConsequences(rest)
   const [outcome, notes] = intro ? [intro, allNotes] : takeOutcome(allNotes)
-  const isDestructive = destructive || warnings[0]?.tone === 'bad'
+  const isDestructive = destructive || consequences.some(({ tone }) => tone === 'bad')
   const color = isDestructive ? { color: 'red' } : {}
   const canConfirm = form.isValid && !busy && !waiting && blocked === null
   // True if the user pressed Enter before the preview was ready.
@@ -150,6 +156,7 @@ export function ConfirmForm({
       {fields}
       {risks}
       <ConsequenceList label="Warnings" items={warnings} />
+      <ServiceTable rows={rows} />
       {outcome !== null && <p className={classes.intro}>{outcome}</p>}
       {changed.length > 0 && (
         <div className={classes.changed}>

@@ -1,7 +1,7 @@
 // Describes the effects of draining a node, for the drain and removal previews.
 import type { Consequence, ServiceRelocation } from '../../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { consequence, forService, pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'
 
 /**
@@ -27,14 +27,17 @@ export function describeDrain(
     ...describeJobs(moves.filter(({ fate }) => fate === 'finishes')),
     ...(volumes.length > 0 && scaleUpFirst !== null
       ? [
-          consequence(
-            // The preflight already refuses to move the only task of a service away from its data.
-            relocated.some((move) => move.localVolumes.length > 0 && move.service.desired > 1)
-              ? 'warn'
-              : 'hold',
-            `Local volumes will stay on ${hostname}.`,
-            `${formatList(volumes)}: the task will start with an empty volume on the new node.`,
-          ),
+          {
+            code: 'drain.leavesVolumes',
+            ...consequence(
+              // The preflight already refuses to move the only task of a service away from its data.
+              relocated.some((move) => move.localVolumes.length > 0 && move.service.desired > 1)
+                ? 'warn'
+                : 'hold',
+              `Local volumes will stay on ${hostname}.`,
+              `${formatList(volumes)}: the task will start with an empty volume on the new node.`,
+            ),
+          },
         ]
       : []),
     ...describeDowntime(plan, scaleUpFirst),
@@ -68,7 +71,8 @@ function describeMoves(moves: readonly ServiceMove[]): Consequence[] {
 function describeUnplaced({ service, tasks, placed, why }: ServiceMove): Consequence {
   const unplaced = tasks - placed
   const taskLabel = placed > 0 ? `${unplaced} of ${tasks} tasks` : tasks === 1 ? 'its task' : `${tasks} tasks`
-  return consequence('bad', `${service.name}: no other node can run ${taskLabel}.`, why)
+  const unplacedTasks = consequence('bad', `${service.name}: no other node can run ${taskLabel}.`, why)
+  return forService(service.name, unplacedTasks, `No other node can run ${taskLabel}.`)
 }
 
 function describeGlobalTasks(moves: readonly ServiceMove[]): Consequence[] {
@@ -137,10 +141,14 @@ function describeDowntime(
           ),
         ]),
     ...unprotected.map(({ name, why }) =>
-      consequence(
-        'warn',
-        `${name} will still have brief downtime.`,
-        `The service cannot run a second task because ${why}.`,
+      forService(
+        name,
+        consequence(
+          'warn',
+          `${name} will still have brief downtime.`,
+          `The service cannot run a second task because ${why}.`,
+        ),
+        'Will still have brief downtime.',
       ),
     ),
   ]

@@ -5,7 +5,7 @@ import { isHeldBack } from '../../../../shared/model/swarm/task.ts'
 import { liveTasks, staleValueError } from '../../services/index.ts'
 import { getNodeReference } from '../nodeCommands.ts'
 import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'
-import { consequence, pluralize } from '../../../core/actions/previewText.ts'
+import { consequence, forService, pluralize } from '../../../core/actions/previewText.ts'
 import { MISSING_IMAGE_REMEDY } from '../../../../shared/apps/missingImage.ts'
 import type { DrainPlan, DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
@@ -59,7 +59,9 @@ export function drainPreview(
   return {
     ...common,
     consequences: [
-      ...[...missingImages.values()].map((text) => consequence('bad', `${text}.`, MISSING_IMAGE_REMEDY)),
+      ...[...missingImages].map(([name, text]) =>
+        forService(name, consequence('bad', `${text}.`, MISSING_IMAGE_REMEDY)),
+      ),
       ...describeDrain(
         node,
         { ...plan, scaleUps: plan.scaleUps.filter(canStart), notScaled: plan.notScaled.filter(canStart) },

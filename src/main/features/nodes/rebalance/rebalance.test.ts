@@ -106,12 +106,12 @@ test('ignores nodes that cannot run the service', () => {
   )
 })
 
-test('counts removed services and truncates a long list', () => {
+test('counts removed services and lists all others', () => {
   const many = Array.from({ length: 14 }, (_, index) => serviceOf(`s${index}`))
   const tasks = many.flatMap(({ name }) => tasksOnNode1(name, 3))
   const texts = getPreview(many, tasks, {}, 16).consequences.map(({ text }) => text)
-  expect(texts).toHaveLength(12)
-  expect(texts.slice(-2)).toEqual(['4 more services will restart.', '2 services no longer exist.'])
+  expect(texts).toHaveLength(15)
+  expect(texts.slice(-1)).toEqual(['2 services no longer exist.'])
 })
 
 /** Services a and b, with one task each on node1. */

@@ -6,7 +6,7 @@ import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Load } from '../../../../shared/swarm/placement.ts'
 import { spreadOf } from '../../../../shared/swarm/unbalancedServices.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { consequence, forService, pluralize, formatList } from '../../../core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../../services/index.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 
@@ -23,8 +23,6 @@ export interface RebalanceContext {
   readonly facts: ReadonlyMap<string, SpecSummary>
 }
 
-const MAX_LISTED_SERVICES = 10
-
 export function rebalancePreview(
   { services: requested }: RebalanceAction,
   context: RebalanceContext,
@@ -33,7 +31,6 @@ export function rebalancePreview(
   const missingCount = requested.length - services.length
   const [only] = services
   const name = services.length === 1 && only !== undefined ? only.name : pluralize(services.length, 'service')
-  const rest = services.length - MAX_LISTED_SERVICES
   return {
     title: `Rebalance ${name}?`,
     intro:
@@ -41,10 +38,7 @@ export function rebalancePreview(
         ? 'The services will be restarted one at a time so that Docker redistributes their tasks.'
         : 'The service will be restarted so that Docker redistributes its tasks.',
     consequences: [
-      ...services
-        .slice(0, rest > 1 ? MAX_LISTED_SERVICES : services.length)
-        .flatMap((each) => describeRestart(each, context)),
-      ...(rest > 1 ? [consequence('busy', `${rest} more services will restart.`)] : []),
+      ...services.flatMap((each) => describeRestart(each, context).map((one) => forService(each.name, one))),
       ...(missingCount > 0
         ? [
             consequence(
@@ -91,20 +85,26 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
     ),
     ...(spec !== undefined && causesDowntime(activeTasks.length, spec.update)
       ? [
-          consequence(
-            'warn',
-            `${name} will be unavailable during the restart.`,
-            'Its old tasks will stop before a new task is running.',
-          ),
+          {
+            brief: 'Will be unavailable during the restart.',
+            ...consequence(
+              'warn',
+              `${name} will be unavailable during the restart.`,
+              'Its old tasks will stop before a new task is running.',
+            ),
+          },
         ]
       : []),
     ...(moves > 0 && volumes.length > 0
       ? [
-          consequence(
-            'warn',
-            `Local volumes used by ${name} will not move.`,
-            `Tasks that move to another node will start with no data in ${formatList(volumes)}.`,
-          ),
+          {
+            brief: 'Local volumes will not move.',
+            ...consequence(
+              'warn',
+              `Local volumes used by ${name} will not move.`,
+              `Tasks that move to another node will start with no data in ${formatList(volumes)}.`,
+            ),
+          },
         ]
       : []),
   ]

@@ -41,6 +41,7 @@ export async function previewMove(
       ...describeData(plan, context.tools),
     ],
     ...(copy && { copy }),
+    movedServices: record.services.map(({ name }) => name),
     confirm: 'Move',
     destructive: false,
     typedName: null,
@@ -97,7 +98,12 @@ function describeServices({ services, requested, nodes: { source, target } }: Mo
     return [
       ...(raw === requested
         ? []
-        : [consequence('warn', `${name} will also move, because it uses some of the same data.`)]),
+        : [
+            {
+              ...consequence('warn', `${name} will also move, because it uses some of the same data.`),
+              code: 'move.sharesData',
+            },
+          ]),
       consequence(
         replicas === 0 ? 'ok' : 'busy',
         replicas === 0

@@ -1,6 +1,6 @@
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
-import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
+import { consequence, forService, formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { nodeNames, replicaCount, toSpecChange } from '../../services/index.ts'
 import { constraintsOf } from '../temporaryConstraints.ts'
 import { isStranded, planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
@@ -36,15 +36,12 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
   const byNode = Map.groupBy(pins, ({ node }) => node.hostname)
   const place = byNode.size === 1 ? [...byNode.keys()].join() : 'their nodes'
   const verb = isUnpin ? 'Unpin' : moving.length > 0 ? 'Return' : 'Pin'
-  const placements = [...byNode].map(([hostname, group]) => {
-    const others = nodeNames(
-      group.flatMap(({ otherCopies }) => otherCopies),
-      nodes,
-    )
-    return others === ''
-      ? `${listNames(group)} will run only on ${hostname}.`
-      : `${listNames(group)} will use the data on ${hostname}. The copy on ${others} stays where it is.`
-  })
+  const describePlacement = ({ node, otherCopies }: PlannedPin): string =>
+    otherCopies.length === 0
+      ? `run only on ${node.hostname}.`
+      : `use the data on ${node.hostname}. The copy on ${nodeNames(otherCopies, nodes)} stays where it is.`
+  const placements = pins.map((pin) => `${pin.name} will ${describePlacement(pin)}`)
+  const hasTable = !isUnpin && pins.length > 1
   const restarting = moving.filter(({ raw }) => replicaCount(raw.Spec) !== 0)
   const stranded = isUnpin ? pins.filter(isStranded) : []
   const restarts = restarting.length > 0 ? `${listNames(restarting)} will restart.` : 'No tasks will restart.'
@@ -57,12 +54,17 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
       intro:
         stranded.length > 0
           ? `${listNames(stranded)} will start on another node.`
-          : [...(isUnpin ? [] : placements), restarts].join(' '),
+          : [...(isUnpin || hasTable ? [] : placements), restarts].join(' '),
+      ...(hasTable && {
+        services: pins.map((pin) => ({ name: pin.name, result: `Will ${describePlacement(pin)}` })),
+      }),
       consequences: [
         ...failures.map(({ error }) =>
           consequence('warn', `${error.message} It will be skipped.`, error.hint),
         ),
-        ...pins.flatMap(({ warning }) => (warning === undefined ? [] : consequence('warn', warning))),
+        ...pins.flatMap(({ name, warning }) =>
+          warning === undefined ? [] : forService(name, consequence('warn', warning)),
+        ),
         ...(isUnpin
           ? []
           : [consequence('idle', 'If its node is down, a pinned service waits for the node.')]),

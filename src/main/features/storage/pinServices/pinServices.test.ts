@@ -55,8 +55,11 @@ it('returns a service with the others that left the same data, and replaces earl
   swarm.pins.set('id-db', { id: 'id-db', name: 'db', nodes: ['id-node1'], constraints: temporary })
   addStray('worker')
   addStray('other', { mounts: [volume('data2')] })
-  expect((await previewPins(toAction('node2'), context())).intro).toContain(
-    'db and worker will use the data on node2. The copy on node1 stays where it is.',
+  expect((await previewPins(toAction('node2'), context())).services).toEqual(
+    ['db', 'worker'].map((name) => ({
+      name,
+      result: 'Will use the data on node2. The copy on node1 stays where it is.',
+    })),
   )
   expect(await pin('node2')).toBe('converged: Pinned 2 services; db and worker restarted')
   expect(constraints()).toEqual(['node.labels.a!=b', 'node.hostname==node2'])

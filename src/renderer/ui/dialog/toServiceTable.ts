@@ -1,0 +1,67 @@
+// Arranges the consequences for several services as one table. A sentence that applies to many appears once.
+import type { Consequence, ServiceRow } from '../../../shared/state/operation.ts'
+import { joinNames } from '../../../shared/text/strings.ts'
+
+export interface TableRow extends ServiceRow {
+  /** The tone of the service's worst warning, which may be one that it shares. */
+  readonly tone: 'bad' | 'warn' | null
+  /** The outcome and the warnings, unless the dialog states them once for several services. */
+  readonly results: readonly Consequence[]
+}
+
+const MAX_LISTED_SERVICES = 8
+const TONE_ORDER = ['bad', 'warn', null]
+
+export const isWarning = ({ tone }: Consequence): boolean => tone === 'bad' || tone === 'warn'
+const toSentenceKey = ({ tone, text, brief = text }: Consequence): string => `${tone} ${brief}`
+
+/** @returns the rows, worst first, and the consequences to show outside the table */
+export function toServiceTable(
+  consequences: readonly Consequence[],
+  services: readonly ServiceRow[],
+): { readonly rows: readonly TableRow[]; readonly rest: readonly Consequence[] } {
+  const tagged = consequences.filter(({ service }) => service !== undefined)
+  const byService = Map.groupBy(tagged, ({ service = '' }) => service)
+  const names = [...new Set([...services.map(({ name }) => name), ...byService.keys()])]
+  if (names.length < 2 && services.length === 0) return { rows: [], rest: consequences }
+  const groups = Map.groupBy(tagged, toSentenceKey)
+  const groupOf = (each: Consequence) => groups.get(toSentenceKey(each)) ?? []
+  const usersOf = (each: Consequence) => [...new Set(groupOf(each).flatMap(({ service }) => service ?? []))]
+  const hasOneDetail = (each: Consequence) => groupOf(each).every(({ detail }) => detail === each.detail)
+  const inTable = new Set<Consequence>()
+  const rows = names.map((name): TableRow => {
+    const row = services.find((each) => each.name === name) ?? { name }
+    const own = byService.get(name) ?? []
+    const outcome = row.result === undefined ? own.find((each) => !isWarning(each)) : undefined
+    const results = own.flatMap((each): Consequence | [] => {
+      const text = each.brief ?? each.text
+      const users = usersOf(each).length
+      if (each === outcome && users < names.length) {
+        inTable.add(each)
+        return { ...each, text }
+      }
+      if (!isWarning(each)) return []
+      if (users > 1) return hasOneDetail(each) ? [] : { ...each, text: '' }
+      inTable.add(each)
+      return { ...each, text }
+    })
+    const tone = (['bad', 'warn'] as const).find((worst) => own.some((each) => each.tone === worst)) ?? null
+    return { ...row, tone, results }
+  })
+  const rest = consequences.flatMap((each): Consequence | Consequence[] => {
+    if (each.service === undefined) return each
+    const { tone, text, brief = text } = each
+    const users = usersOf(each)
+    if (users.length === 1) return inTable.has(each) ? [] : { ...each, text: withName(each.service, text) }
+    if (groupOf(each).find((other) => !inTable.has(other)) !== each) return []
+    const subject =
+      users.length === names.length && users.length > 2
+        ? 'All services'
+        : joinNames(users, MAX_LISTED_SERVICES)
+    return { tone, text: `${subject}: ${brief}`, detail: hasOneDetail(each) ? each.detail : '' }
+  })
+  return { rows: rows.toSorted((a, b) => TONE_ORDER.indexOf(a.tone) - TONE_ORDER.indexOf(b.tone)), rest }
+}
+
+export const withName = (name: string, text: string): string =>
+  text.includes(name) ? text : `${name}: ${text}`
