@@ -1,4 +1,6 @@
 // An admin's yearly chores on an inherited swarm. Each checks its result as a client would.
+import { replaceServer } from '../chores/replaceServer.ts'
+import { updateImages } from '../chores/updateImages.ts'
 import { expect, test } from '../fixtures/inherited.ts'
 
 test.describe('on an inherited swarm', { tag: '@lab' }, () => {
@@ -8,4 +10,8 @@ test.describe('on an inherited swarm', { tag: '@lab' }, () => {
     const screen = await inherited.open('nodes')
     await expect(screen.main).toContainText('node2')
   })
+
+  test('replaces a server', ({ inherited }) => replaceServer(inherited))
+
+  test('updates all images', ({ inherited }) => updateImages(inherited))
 })
