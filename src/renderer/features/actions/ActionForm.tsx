@@ -86,6 +86,8 @@ export interface ActionFormProps {
 
 export interface ActionFormState {
   readonly preview: ActionPreview | null
+  /** True while `preview` belongs to earlier input. */
+  readonly isPending: boolean
   readonly refusal: AppErrorData | null
   /** When the action should run. */
   readonly kind: TriggerValues['kind']
@@ -183,7 +185,12 @@ function PreviewedForm(props: ActionFormProps) {
     retry()
   }
   const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
-  const state: ActionFormState = { preview, refusal, kind: isLater ? kind : 'now' }
+  const state: ActionFormState = {
+    preview,
+    isPending: isPreviewPending && error === null,
+    refusal,
+    kind: isLater ? kind : 'now',
+  }
   const content = typeof children === 'function' ? children(state) : children
   const scaleTarget =
     actions.length === 1 && first?.kind === 'service.scale' ? { connectionId, service: first.service } : null

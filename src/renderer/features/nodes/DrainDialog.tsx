@@ -44,11 +44,12 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       renderDetails={({ preview }) => <DrainPlacementTable placements={preview?.places ?? []} />}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
-      {({ preview }) => (
+      {({ preview, isPending }) => (
         <>
           {hasField && (
             <MoveAllField targets={targets} value={moveTo} onChange={(node) => form.set({ moveTo: node })} />
           )}
+          {isPending && moveTo !== undefined && <span role="status">Checking each move…</span>}
           {offersMoves && !hasField && <span>To move the data too, drain one node at a time.</span>}
           {preview?.places?.some(({ fate }) => fate === 'moves' || fate === 'partly') === true && (
             <Switch label="Start a second task first to avoid downtime" {...form.checkbox('scaleUpFirst')} />

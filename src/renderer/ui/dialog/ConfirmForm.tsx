@@ -118,7 +118,9 @@ export function ConfirmForm({
   const footer = useDialogAnchor()
   const { rows, rest } = toServiceTable(consequences, services)
   const { warnings, notes: allNotes } = splitConsequences(rest)
-  const [outcome, notes] = intro ? [intro, allNotes] : takeOutcome(allNotes)
+  // A note about only some rows of the table is not the outcome.
+  const hasOutcome = Boolean(intro) || (rows.length > 0 && allNotes[0]?.service !== undefined)
+  const [outcome, notes] = hasOutcome ? [intro || null, allNotes] : takeOutcome(allNotes)
   const isDestructive = destructive || consequences.some(({ tone }) => tone === 'bad')
   const color = isDestructive ? { color: 'red' } : {}
   const canConfirm = form.isValid && !busy && !waiting && blocked === null

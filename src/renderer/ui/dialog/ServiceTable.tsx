@@ -40,7 +40,7 @@ export function ServiceTable({ rows, label = 'Affected services', renderFix }: S
           hasVersions && { label: 'New', render: ({ after }) => after },
           rows.some(({ bytes }) => bytes !== undefined) && {
             label: 'Data',
-            width: 76,
+            width: 88,
             render: ({ bytes }) => (bytes === undefined ? '' : formatPreciseBytes(bytes)),
           },
           rows.some(({ result, results }) => result !== undefined || results.length > 0) && {

@@ -26,8 +26,20 @@ it('states a shared sentence once', () => {
       ['a', 'warn'],
       ['b', 'warn'],
     ],
-    rest: ['a and b: restarts', 'a and b: stops'],
+    rest: ['Each listed service: restarts', 'Each listed service: stops'],
   })
+})
+
+it('states a shared detail once, even if another service has a different one', () => {
+  const { rows, rest } = arrange(
+    ...['a', 'b', 'c'].map((name) => about(name, 'bad', 'stops', name === 'c' ? 'full' : 'pinned')),
+  )
+  expect(rows).toEqual([
+    ['a', 'bad'],
+    ['b', 'bad'],
+    ['c', 'bad', 'stops full'],
+  ])
+  expect(rest).toEqual(['a and b: stops pinned'])
 })
 
 it('keeps every warning and its details, and lists the worst service first', () => {

@@ -14,8 +14,12 @@ const TONE_ORDER = ['bad', 'warn', null]
 
 export const isWarning = ({ tone }: Consequence): boolean => tone === 'bad' || tone === 'warn'
 const toSentenceKey = ({ tone, text, brief = text }: Consequence): string => `${tone} ${brief}`
+const toFullKey = (each: Consequence): string => `${toSentenceKey(each)}\n${each.detail}`
 
-/** @returns the rows, worst first, and the consequences to show outside the table */
+/**
+ * @returns the rows, worst first, and the consequences to show outside the table. Such a consequence has no
+ * `service` if it applies to every row.
+ */
 export function toServiceTable(
   consequences: readonly Consequence[],
   services: readonly ServiceRow[],
@@ -24,15 +28,19 @@ export function toServiceTable(
   const byService = Map.groupBy(tagged, ({ service = '' }) => service)
   const names = [...new Set([...services.map(({ name }) => name), ...byService.keys()])]
   if (names.length < 2 && services.length === 0) return { rows: [], rest: consequences }
-  const groups = Map.groupBy(tagged, toSentenceKey)
-  const groupOf = (each: Consequence) => groups.get(toSentenceKey(each)) ?? []
+  // Services that also share the detail form their own group, so that their rows do not repeat it.
+  const twins = Map.groupBy(tagged, toFullKey)
+  const toGroupKey = (each: Consequence): string =>
+    each.detail !== '' && twins.get(toFullKey(each))?.length !== 1 ? toFullKey(each) : toSentenceKey(each)
+  const groups = Map.groupBy(tagged, toGroupKey)
+  const groupOf = (each: Consequence) => groups.get(toGroupKey(each)) ?? []
   const usersOf = (each: Consequence) => [...new Set(groupOf(each).flatMap(({ service }) => service ?? []))]
   const hasOneDetail = (each: Consequence) => groupOf(each).every(({ detail }) => detail === each.detail)
   const inTable = new Set<Consequence>()
   const rows = names.map((name): TableRow => {
     const row = services.find((each) => each.name === name) ?? { name }
     const own = byService.get(name) ?? []
-    const outcome = row.result === undefined ? own.find((each) => !isWarning(each)) : undefined
+    const outcome = (row.result ?? row.now) === undefined ? own.find((each) => !isWarning(each)) : undefined
     const results = own.flatMap((each): Consequence | [] => {
       const text = each.brief ?? each.text
       const users = usersOf(each).length
@@ -54,11 +62,10 @@ export function toServiceTable(
     const users = usersOf(each)
     if (users.length === 1) return inTable.has(each) ? [] : { ...each, text: withName(each.service, text) }
     if (groupOf(each).find((other) => !inTable.has(other)) !== each) return []
-    const subject =
-      users.length === names.length && users.length > 2
-        ? 'All services'
-        : joinNames(users, MAX_LISTED_SERVICES)
-    return { tone, text: `${subject}: ${brief}`, detail: hasOneDetail(each) ? each.detail : '' }
+    const detail = hasOneDetail(each) ? each.detail : ''
+    return users.length === names.length
+      ? { tone, text: `Each listed service: ${brief}`, detail }
+      : { ...each, text: `${joinNames(users, MAX_LISTED_SERVICES)}: ${brief}`, detail }
   })
   return { rows: rows.toSorted((a, b) => TONE_ORDER.indexOf(a.tone) - TONE_ORDER.indexOf(b.tone)), rest }
 }

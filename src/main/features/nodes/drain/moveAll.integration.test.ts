@@ -1,5 +1,6 @@
 // Runs a drain with `moveTo` in the whole app, on the demo swarm.
 import { afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest'
+import { mayRepeat } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
@@ -109,4 +110,8 @@ it('refuses a node that cannot take over', async () => {
   await runToSuccess(demo, { kind: 'node.availability', node: 'demo-node3', availability: 'pause' })
   for (const moveTo of ['demo-node2', 'demo-node3'])
     await expect(demo.run({ ...moveAll, moveTo })).rejects.toMatchObject({ field: 'moveTo' })
+})
+
+it('cannot be saved in a rule', () => {
+  expect([mayRepeat(moveAll), mayRepeat({ ...moveAll, moveTo: undefined })]).toEqual([false, true])
 })

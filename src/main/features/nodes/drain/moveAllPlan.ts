@@ -29,7 +29,7 @@ export interface MoveAllPlan {
   readonly obstacles: ReadonlyMap<string, string>
 }
 
-const MAX_PARALLEL_PREVIEWS = 4
+const MAX_PARALLEL_PREVIEWS = 8
 
 export const toMoveAction = (service: string, { id }: SwarmNode) =>
   ({ kind: 'service.move', service, node: id, stackFile: true }) as const

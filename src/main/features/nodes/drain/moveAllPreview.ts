@@ -43,28 +43,28 @@ export async function previewMoveAll(action: MoveAllAction, context: MoveAllCont
     subject: node.hostname,
     title: drain.title,
     intro: [
-      others > 0 && `${pluralize(others, 'more service')} will move without data.`,
+      others > 0 &&
+        `The drain will move ${pluralize(others, 'more service')} that ${others === 1 ? 'has' : 'have'} no data.`,
       moves.length > 0 && `Each moved service stops briefly. Its old data stays on ${node.hostname}.`,
     ]
       .filter(Boolean)
       .join(' '),
-    services: previews.map(({ copy }, index) => ({
-      name: rowNames[index] ?? '',
-      bytes: copy?.bytes ?? undefined,
-      result: `Moves to ${target.hostname} with its data`,
-    })),
+    services: [
+      ...obstacles.keys().map((name) => ({ name })),
+      ...previews.map(({ copy }, index) => ({
+        name: rowNames[index] ?? '',
+        bytes: copy?.bytes ?? undefined,
+        result: `Moves to ${target.hostname} with its data`,
+      })),
+    ],
     consequences: [
-      ...(willDrain
-        ? []
-        : [
-            consequence(
-              'warn',
-              `${node.hostname} will not be drained yet.`,
-              `${pluralize(obstacles.size, 'service')} cannot be moved automatically.`,
-            ),
-          ]),
+      ...(willDrain ? [] : [consequence('warn', `${node.hostname} will not be drained yet.`)]),
       ...[...obstacles].map(([name, need]) =>
-        forService(name, consequence('warn', `${name} will stay.`, need), 'Stays.'),
+        forService(
+          name,
+          consequence('warn', `${name} cannot be moved automatically.`, need),
+          'Cannot be moved automatically.',
+        ),
       ),
       ...previews.flatMap(({ consequences }, index) =>
         consequences.filter(isRelevant).map((each) => ({ ...each, service: rowNames[index] })),
