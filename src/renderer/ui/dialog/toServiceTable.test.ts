@@ -35,9 +35,9 @@ it('states a shared detail once, even if another service has a different one', (
     ...['a', 'b', 'c'].map((name) => about(name, 'bad', 'stops', name === 'c' ? 'full' : 'pinned')),
   )
   expect(rows).toEqual([
+    ['c', 'bad', 'stops full'],
     ['a', 'bad'],
     ['b', 'bad'],
-    ['c', 'bad', 'stops full'],
   ])
   expect(rest).toEqual(['a and b: stops pinned'])
 })

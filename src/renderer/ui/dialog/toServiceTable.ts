@@ -16,6 +16,10 @@ export const isWarning = ({ tone }: Consequence): boolean => tone === 'bad' || t
 const toSentenceKey = ({ tone, text, brief = text }: Consequence): string => `${tone} ${brief}`
 const toFullKey = (each: Consequence): string => `${toSentenceKey(each)}\n${each.detail}`
 
+/** A warning that only its row shows must not be scrolled out of view by rows that share theirs. */
+const rank = ({ tone, results }: TableRow): number =>
+  2 * TONE_ORDER.indexOf(tone) + (results.some(isWarning) ? 0 : 1)
+
 /**
  * @returns the rows, worst first, and the consequences to show outside the table. Such a consequence has no
  * `service` if it applies to every row.
@@ -67,7 +71,7 @@ export function toServiceTable(
       ? { tone, text: `Each listed service: ${brief}`, detail }
       : { ...each, text: `${joinNames(users, MAX_LISTED_SERVICES)}: ${brief}`, detail }
   })
-  return { rows: rows.toSorted((a, b) => TONE_ORDER.indexOf(a.tone) - TONE_ORDER.indexOf(b.tone)), rest }
+  return { rows: rows.toSorted((a, b) => rank(a) - rank(b)), rest }
 }
 
 export const withName = (name: string, text: string): string =>
