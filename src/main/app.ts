@@ -42,7 +42,7 @@ import { createAccessTokensFeature, type TokenStore } from './features/accessTok
 import { createProblemsFeature } from './features/problems/index.ts'
 import { createRebuildFeature } from './features/clusterRebuild/index.ts'
 import { createRegistriesFeature } from './features/registries/index.ts'
-import { createSecretsFeature } from './features/secrets/index.ts'
+import { createSecretsFeature, followPasswords } from './features/secrets/index.ts'
 import { createServicesFeature } from './features/services/index.ts'
 import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
@@ -347,6 +347,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     automation.removeSampleRule,
     (...args) => seedDemoRevisions(stacks.stacks, ...args),
   )
+  const followSecrets = followPasswords(core, { interrupted: operations.interrupted, run })
   all.set({
     handlers: features.handlers,
     actions: features.actions,
@@ -361,6 +362,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
             stacks.sharedHistory.follow(id, feed),
             stacks.unfinishedDeploys.follow(id, feed),
             stacks.followContainerFiles(id, feed),
+            followSecrets(id, feed),
             alwaysOn.follow(id, feed),
             demoRules.follow(id, feed),
             recorder.follow(feed, engine),

@@ -128,7 +128,13 @@ export const createSecret = describeAction(
   },
 )
 export const rotateSecret = describeAction(
-  z.object({ kind: z.literal('secret.rotate'), secret: reference, ...rotateFields }),
+  z.object({
+    kind: z.literal('secret.rotate'),
+    secret: reference,
+    ...rotateFields,
+    /** If a database reads the secret as its password, also changes the password there and in its app's variables. */
+    changePassword: z.boolean().optional(),
+  }),
   {
     resources: ({ secret, data }) =>
       toStackResources('secret', secret, ...(data.from === 'version' ? [data.name] : [])),

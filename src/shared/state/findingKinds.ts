@@ -43,6 +43,7 @@ export const FINDING_KINDS = {
   mountMissing: { ongoing: 'idle', condition: 'a share or disk is not mounted' },
   dataLeft: { ongoing: 'idle', condition: 'a service runs without its data' },
   dataNotInVolume: { ongoing: 'idle', condition: 'a database’s data is not in its volume' },
+  oldPassword: { ongoing: 'idle', condition: 'a service uses an old database password' },
   containerFiles: {
     ongoing: 'idle',
     condition: null,

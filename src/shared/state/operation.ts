@@ -119,6 +119,8 @@ export const actionPreview = z.object({
     .optional(),
   /** For `stack.remove`, the rotated secrets and the variables whose values exist nowhere else. */
   lostValues: z.array(z.string()).optional(),
+  /** For `secret.rotate`, the kinds of database in which `changePassword` applies, such as `PostgreSQL`. */
+  passwordOf: z.string().optional(),
   /** For `service.move`, if there is data to copy. */
   copy: copyEstimate.optional(),
   /** For `service.move`, the requested service and those that share its data. */

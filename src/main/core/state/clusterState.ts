@@ -73,6 +73,8 @@ export interface ClusterState {
   readonly unfinishedDeploys?: readonly UnfinishedDeploy[] | undefined
   /** The services that have written files below a left-out mount. */
   readonly containerFiles?: readonly HealthReason[]
+  /** Undefined until the first check. */
+  readonly oldPasswords?: readonly HealthReason[]
 }
 
 /** A stack's last deploy, which is running or did not succeed. */

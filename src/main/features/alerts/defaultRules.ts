@@ -59,6 +59,7 @@ const rules = [
   rule('monitoring', 'Monitoring stopped', { kind: 'self', what: 'monitoring' }, 1),
   rule('shareSplit', 'Share in two locations', onFindings('shareSplit'), 1),
   rule('mount', 'Share or disk not mounted', onFindings('mountMissing'), 1),
+  rule('oldPassword', 'Old database password', onFindings('oldPassword'), 1),
 ]
 
 type WatchedFinding = Extract<(typeof rules)[number]['when'], { kind: 'finding' }>['findings'][number]

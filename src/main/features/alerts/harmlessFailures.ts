@@ -44,6 +44,7 @@ export function isHarmlessFailure(
     return steps.some(({ state, facts }) => state === 'failed' && facts?.isBuild)
   // If only some nodes have a share's volume, a task on another node gets an empty local volume.
   if (kind === 'volume.create') return steps.every(({ state }) => state === 'failed')
+  if (kind === 'secret.rotate' && action.changePassword === true) return false
   if (SERVICE_ACTIONS.has(kind)) return originalSpecs?.size === 0
   return isUnchanged?.() ?? HARMLESS_ACTIONS.has(kind)
 }

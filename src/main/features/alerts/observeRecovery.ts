@@ -82,6 +82,8 @@ export function observeRecovery(
       )
     case 'dataNotInVolume':
       return ofService(true)
+    case 'oldPassword':
+      return ofService(state.oldPasswords !== undefined)
     case 'dataLeft': {
       const recovery = ofService(isServing && state.partial !== true)
       // The finding also ends if the service no longer mounts the data.

@@ -1,5 +1,6 @@
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
+import { formatList } from '../../core/actions/previewText.ts'
 import { joinStackFilePreviews } from '../../core/actions/stackFilePreviews.ts'
 import { summarizeSpec, getSpec, proposeRestarts } from '../services/index.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
@@ -9,6 +10,9 @@ import { createSecretOrConfig } from './createSecretOrConfig.ts'
 import { labelSecretOrConfig } from './labelSecretOrConfig.ts'
 import { createObjectPreview, labelObjectPreview, removeObjectsPreview } from './secretAndConfigPreviews.ts'
 import { resolveObjects, removeSecretsOrConfigs } from './removeSecretsOrConfigs.ts'
+import { toPassword } from './passwordChange.ts'
+import { toObjectBytes } from './secretOrConfigValue.ts'
+import { changesPassword, planPassword } from './passwordPlan.ts'
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import { listStacks, planRotation, toFileRotation } from './rotationPlan.ts'
@@ -28,11 +32,10 @@ const create = defineAction<'secret.create' | 'config.create'>({
 const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
   propose: async (action, context) => {
     const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
-    const { affected } = planRotation(action, await listObjects(context.engine, kind, context.signal))
-    return proposeRestarts(
-      affected.map(({ id }) => id),
-      context,
-    )
+    const plan = planRotation(action, await listObjects(context.engine, kind, context.signal))
+    const password = await planPassword(plan, context)
+    const apps = changesPassword(action, password) ? password.apps.map(({ service }) => service) : []
+    return proposeRestarts([...new Set([...plan.affected, ...apps].map(({ id }) => id))], context)
   },
   preview: async (action, context) => {
     const { engine, tools, signal } = context
@@ -42,7 +45,15 @@ const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
     const ids = plan.affected.map(({ id }) => id)
     const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
     const facts = new Map(raw.map((each) => [normalizeService(each).id, summarizeSpec(getSpec(each))]))
-    const body = { ...renewalPreview(rotation, { services, facts }), commands: rotationCommands(plan) }
+    const found = await planPassword(plan, context)
+    const password = changesPassword(action, found) ? found : undefined
+    if (password && 'text' in action.data) toPassword(plan, toObjectBytes('secret', action.data))
+    const titles = [...new Set(found.databases.map(({ title }) => title))]
+    const body = {
+      ...renewalPreview(rotation, { services, facts, password }),
+      commands: rotationCommands(plan),
+      ...(titles.length > 0 && { passwordOf: formatList(titles) }),
+    }
     const change = toFileRotation(plan, action.stackFile ?? true)
     const previews = listStacks(plan).map((stack) =>
       tools.stackFile.previewRotation(context, change, stack, body, () => describeStaleFile(plan, stack)),

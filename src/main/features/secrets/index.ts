@@ -5,6 +5,7 @@ import type { Core } from '../../core/core.ts'
 import { configsHandlers, secretsHandlers } from './handlers.ts'
 import { secretActions } from './actions.ts'
 
+export { followPasswords } from './followPasswords.ts'
 export { labelSecretOrConfig } from './labelSecretOrConfig.ts'
 export { versionOfLabel } from './rotationPlan.ts'
 export { MAX_OBJECT_BYTES } from './secretOrConfigValue.ts'

@@ -2,7 +2,7 @@
 // then removes unused old versions. If a step fails, the rotation reports which version each service uses.
 // To resume a stopped rotation, the user rotates again and selects the version that was already created.
 import { z } from 'zod'
-import { withoutKey, type ObjectData } from '../../../shared/actions/secrets.ts'
+import { withoutKey } from '../../../shared/actions/secrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { CERTIFICATE_LABEL, toCertificateLabel } from '../../../shared/network/ownCertificates.ts'
@@ -18,6 +18,10 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
+import { markOldPasswords } from './oldPasswords.ts'
+import { PasswordChange } from './passwordChange.ts'
+import { changesPassword, planPassword } from './passwordPlan.ts'
+import { createPasswordSteps } from './passwordSteps.ts'
 import { inspectPem } from './pemFiles.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'
 import { deleteObject, postObject } from './secretAndConfigRequests.ts'
@@ -28,6 +32,8 @@ import {
   getOriginalName,
   getInheritedLabels,
   listStacks,
+  listVersions,
+  PASSWORD_LABEL,
   toFileRotation,
   withKeys,
   type RotateAction,
@@ -55,49 +61,69 @@ export async function rotateSecretOrConfig(
   const siteCheck = await prepareSiteCheck(plan, context, (verdict) => (siteNote = unverifiedSuffix(verdict)))
   const certificateCheck =
     renewal && (await prepareCertificateCheck(plan, renewal, context, (note) => (certificateNote = note)))
+  const passwordPlan = await planPassword(plan, context)
+  const password =
+    changesPassword(action, passwordPlan) && new PasswordChange(plan, passwordPlan, context.tools)
   const moves: VersionChange[] = []
   for (const each of plans) {
-    const data = each.existing === null && renewal ? await renewal.readValue(each) : action.data
-    const id = each.existing?.id ?? (await createVersion(engine, data, each, renewal !== undefined, signal))
+    let id = each.existing?.id
+    if (id === undefined) {
+      const bytes = toObjectBytes(each.kind, renewal ? await renewal.readValue(each) : action.data)
+      if (password) await password.prepare(bytes, context)
+      id = await createVersion(engine, bytes, each, renewal !== undefined, signal)
+    }
     const oldIds = new Set([...each.kept, ...each.pruned].map((old) => old.id))
     moves.push({ kind: each.kind, oldIds, to: { id, name: each.to } })
   }
+  // The user manages the password, so it is no longer known which version the database accepts.
+  if (!password && listVersions(plan).some(({ labels }) => PASSWORD_LABEL in labels))
+    await markOldPasswords(engine, plan, [], signal)
   const updatedServiceIds = new Set<string>()
+  const move = (service: AffectedService, edit?: SpecEdit): Step =>
+    moveServiceStep(plan, moves, service, () => updatedServiceIds.add(service.id), edit)
+  const passwordSteps = password ? createPasswordSteps(plan, password, move) : undefined
   const steps = [
-    ...affected.map((service) =>
-      moveServiceStep(plan, moves, service, () => updatedServiceIds.add(service.id)),
-    ),
+    ...(passwordSteps?.steps ?? affected.map((service) => move(service))),
     ...(action.stackFile === false
       ? []
       : listStacks(plan).map((stack) => stackFileStep(plan, stack, context))),
     ...(certificateCheck ? [certificateCheck] : []),
     ...siteCheck,
-    ...plans.flatMap((each) => each.pruned.map((object) => pruneStep(each, object))),
+    ...plans.flatMap((each) =>
+      each.pruned.map((object) => ({ ...pruneStep(each, object), gates: passwordSteps?.gates ?? [] })),
+    ),
   ]
   const { done, describeState } = createSummary(plan, updatedServiceIds)
   const name = from.name
-  const summary = { done: () => done() + certificateNote + siteNote, describeState }
+  const summary = {
+    done: () => passwordSteps?.describeFailures() ?? done() + certificateNote + siteNote,
+    describeState: () => (passwordSteps?.describeState() ?? '') + describeState(),
+  }
   const masked = withoutKey(action)
   return {
     target: { kind, id: moves[0]?.to.id ?? null, name: to },
     follow: { kind: 'steps', run: (tools, stop) => runSteps(steps, summary, tools, stop) },
     warnings: warning === undefined ? [] : [warning],
     // Switching a certificate to its old version also switches its keys.
-    undo: createUndoAction(plan, action),
-    action: masked.kind === 'secret.rotate' ? { ...masked, secret: name } : { ...masked, config: name },
+    undo: createUndoAction(plan, action, password !== false),
+    // The journal keeps this action, and the next start finishes it if it changes a password.
+    action:
+      masked.kind === 'secret.rotate'
+        ? { ...masked, secret: name, ...(masked.changePassword && !password && { changePassword: false }) }
+        : { ...masked, config: name },
+    ...(passwordSteps && { leftovers: passwordSteps.leftovers }),
     commands: rotationCommands(plan),
   }
 }
 
 function createVersion(
   engine: Engine,
-  data: ObjectData,
+  bytes: Buffer,
   plan: RotationPlan,
   isRenewal: boolean,
   signal: AbortSignal,
 ): Promise<string> {
   const { kind, from, to } = plan
-  const bytes = toObjectBytes(kind, data)
   return postObject(
     engine,
     kind,
@@ -185,6 +211,7 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
 function createUndoAction(
   { kind, to, existing, affected, kept }: RotationPlan,
   { stackFile }: RotateAction,
+  changePassword: boolean,
 ): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
   const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
@@ -201,13 +228,15 @@ function createUndoAction(
     ...(stackFile === false && { stackFile }),
   }
   return kind === 'secret'
-    ? { kind: 'secret.rotate', secret: to, ...undoFields }
+    ? { kind: 'secret.rotate', secret: to, ...undoFields, ...(changePassword && { changePassword }) }
     : { kind: 'config.rotate', config: to, ...undoFields }
 }
 
 // Each step updates one service and waits until its tasks use the new version. If someone else edits the
 // service meanwhile, the step confirms that it still uses the new version. Old versions are removed only
 // afterward.
+
+type SpecEdit = (spec: RawSpec) => RawSpec
 
 interface VersionChange {
   readonly kind: ObjectKind
@@ -219,19 +248,21 @@ interface VersionChange {
 /**
  * @param onMoved called if the service's spec refers to the new version when the step ends, even if some
  * tasks still use the old version
+ * @param edit set if the old version no longer works, so that the service must not roll back to it
  */
 function moveServiceStep(
   { to }: RotationPlan,
   moves: readonly VersionChange[],
   { id, name, uses }: AffectedService,
   onMoved: () => void,
+  edit?: SpecEdit,
 ): Step {
   return {
     title: uses.length === 0 ? `Resume the update of ${name} to ${to}` : `Move ${name} to ${to}`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
         const started = yield* retryRequest(tools, signal, (engine, each) =>
-          switchVersion(engine, id, moves, each),
+          switchVersion(engine, id, moves, edit, each),
         )
         if (started === null) return { state: 'stopped' }
         if (started.value === 'runsNowhere') {
@@ -243,13 +274,17 @@ function moveServiceStep(
         }
         for (;;) {
           // Do not wait for jobs: a slow or failing job must not block the rotation of other services.
-          const result = yield* watch(tools, signal, watchServiceUpdate(id, false, { skipJob: true }))
+          const result = yield* watch(
+            tools,
+            signal,
+            watchServiceUpdate(id, started.value === 'rolledBack', { skipJob: true }),
+          )
           // The rotation was stopped, but Docker has already accepted this update and will finish it.
           if (result === null) {
             onMoved()
             return { state: 'stopped' }
           }
-          if (result.state === 'rolledBack') {
+          if (result.state === 'rolledBack' && edit === undefined) {
             throw updateFailedError(name, `${result.detail}; the service is back on the old version`)
           }
           if (result.state !== 'superseded') {
@@ -261,7 +296,8 @@ function moveServiceStep(
           if (current === null) return { state: 'stopped' }
           // Someone made an unrelated change, such as scaling the service. The spec still refers to the new
           // version, so keep waiting for the tasks.
-          if (usesOnlyNew(current.value.Spec, moves)) continue
+          const { Spec } = current.value
+          if (edit ? edit(applyMoves(Spec, moves)) === Spec : usesOnlyNew(Spec, moves)) continue
           return {
             state: 'superseded',
             detail: `During the rotation, someone else changed ${name} so that it no longer uses ${to}`,
@@ -291,20 +327,26 @@ const usesOnlyNew = (spec: RawSpec, moves: readonly VersionChange[]): boolean =>
 /**
  * Updates the service to use the new version. Safe to retry. If an earlier update to that version is paused,
  * resumes it by sending the unchanged spec again.
- * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
+ * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for, and
+ * `rolledBack` if an earlier rollback led to the new version
  */
 async function switchVersion(
   engine: Engine,
   id: string,
   moves: readonly VersionChange[],
+  edit: SpecEdit | undefined,
   signal: AbortSignal,
-): Promise<'runs' | 'runsNowhere'> {
+): Promise<'runs' | 'runsNowhere' | 'rolledBack'> {
   const { Spec: spec, UpdateStatus: update } = await readService(engine, id, signal)
   const filters = { service: [id], 'desired-state': ['running', 'ready'] }
   const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, signal)).length === 0
-  if (applyMoves(spec, moves) !== spec || update?.State === 'paused') {
-    await updateServiceSpec(engine, id, { apply: ({ Spec: current }) => applyMoves(current, moves) }, signal)
-  }
+  const apply = ({ Spec }: { readonly Spec: RawSpec }): RawSpec => applyMoves(edit?.(Spec) ?? Spec, moves)
+  if (apply({ Spec: spec }) !== spec || update?.State === 'paused') {
+    await updateServiceSpec(engine, id, { apply }, signal)
+    // Docker rolls back to the previous spec. After a second update, that spec has the new version too.
+    if (edit && spec.UpdateConfig?.FailureAction === 'rollback')
+      await updateServiceSpec(engine, id, { apply }, signal)
+  } else if (edit && update?.State?.startsWith('rollback')) return 'rolledBack'
   return runsNowhere ? 'runsNowhere' : 'runs'
 }
 

@@ -49,6 +49,8 @@ export interface RotationPlan {
  * Similar names are not enough to identify versions: api-v1 and api-v2 may be unrelated objects.
  */
 export const versionOfLabel = 'swarmdeck.version-of'
+/** Records which versions hold a password that the database no longer accepts. */
+export const PASSWORD_LABEL = 'swarmdeck.password'
 export const getOriginalName = ({ name, labels }: SwarmObject): string => labels[versionOfLabel] ?? name
 
 /**
@@ -56,7 +58,7 @@ export const getOriginalName = ({ name, labels }: SwarmObject): string => labels
  * external to the stack and must not be deleted when the stack is removed.
  */
 export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
-  Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== STACK_LABEL)
+  Object.entries(labels).filter(([key]) => ![versionOfLabel, PASSWORD_LABEL, STACK_LABEL].includes(key))
 
 /**
  * Plans an update for every service that uses any version of the secret or config. Throws if the object does
@@ -132,6 +134,10 @@ export const toFileRotation = (
   keys: keys.map((each) => toFileRotation(each, stackFile)),
   stackFile,
 })
+
+/** The versions that exist before the rotation. */
+export const listVersions = ({ existing, kept, pruned }: RotationPlan): SwarmObject[] =>
+  [existing ?? [], kept, pruned].flat()
 
 export const withKeys = (plan: RotationPlan): RotationPlan[] => [plan, ...(plan.keys ?? [])]
 

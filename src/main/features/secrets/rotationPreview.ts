@@ -1,4 +1,8 @@
-import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
+import {
+  passwordSecretName,
+  readDatabaseRecord,
+  sharesNetwork,
+} from '../../../shared/databases/databaseStateLabels.ts'
 import { isDatabase } from '../../../shared/databases/databasePorts.ts'
 import { dataStoreOf } from '../../../shared/databases/databaseStorage.ts'
 import { DATA_STORES } from '../../../shared/databases/dataStores.ts'
@@ -8,26 +12,39 @@ import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { getInheritedLabels, withKeys, type AffectedService, type RotationPlan } from './rotationPlan.ts'
+import type { PasswordPlan } from './passwordPlan.ts'
+import {
+  getInheritedLabels,
+  listVersions,
+  withKeys,
+  type AffectedService,
+  type RotationPlan,
+} from './rotationPlan.ts'
 
 export interface RotationContext {
   readonly services: ReadonlyMap<string, Service>
   /** A summary of each affected service's spec, by service ID. */
   readonly facts: ReadonlyMap<string, SpecSummary>
+  /** Set if the rotation also changes a database's password. */
+  readonly password?: PasswordPlan | undefined
 }
 
 const MAX_LISTED_SERVICES = 12
 
 export function rotationPreview(plan: RotationPlan, context: RotationContext): PreviewBody {
   const { from, to, existing, affected, kept, pruned, unrelated } = plan
-  const lockout = [...describeLockout(plan, context), ...describeStaleVariables(plan, context)]
+  const { password } = context
+  const lockout = password
+    ? []
+    : [...describeLockout(plan, context), ...describeStaleVariables(plan, context)]
   const unlistedCount = affected.length - MAX_LISTED_SERVICES
   return {
     subject: from.name,
     title: existing === null ? `Rotate ${from.base}?` : `Switch every service to ${to}?`,
-    intro: describeOutcome(plan),
+    intro: describeOutcome(plan, context),
     consequences: [
       ...lockout,
+      ...(password ? describePasswordChange(plan, password, context) : []),
       ...describeDowntime(plan, context),
       existing === null
         ? consequence('ok', `${to} will be created.`, `It will contain the new value${describeLabels(plan)}.`)
@@ -58,7 +75,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
             consequence(
               'idle',
               `${formatList(kept.map(({ name }) => name))} will be kept, although no longer in use.`,
-              affected.length === 0 ? '' : 'You can still roll back the services.',
+              affected.length === 0 || password ? '' : 'You can still roll back the services.',
             ),
           ]),
       ...(pruned.length === 0
@@ -79,14 +96,41 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
     destructive: pruned.length > 0 || (existing === null && lockout.length > 0),
     typedName: pruned.length > 0 ? from.base : null,
     note:
-      affected.length > 1
+      affected.length > 1 && !password
         ? 'Services will be updated one at a time. The rotation stops if an update fails, and you can stop it between updates.'
         : null,
   }
 }
 
-function describeOutcome({ affected }: RotationPlan): string {
-  return affected.length === 0 ? '' : `${formatList(affected.map(({ name }) => name))} will restart.`
+function describeOutcome({ affected }: RotationPlan, { password }: RotationContext): string {
+  const names = [...affected, ...(password?.apps ?? []).map(({ service }) => service)].map(({ name }) => name)
+  return names.length === 0 ? '' : `${formatList([...new Set(names)])} will restart.`
+}
+
+function describePasswordChange(
+  plan: RotationPlan,
+  { databases, apps }: PasswordPlan,
+  { services }: RotationContext,
+): Consequence[] {
+  const updated = new Set([
+    ...listVersions(plan).flatMap(({ users }) => users.map(({ serviceId }) => serviceId)),
+    ...apps.map(({ service }) => service.id),
+  ])
+  const neighbors = [...services.values()]
+    .filter((each) => !updated.has(each.id) && databases.some(({ service }) => sharesNetwork(each, service)))
+    .map(({ name }) => name)
+  return [
+    consequence('warn', 'New connections to the database will fail until each client has restarted.'),
+    ...(neighbors.length === 0
+      ? []
+      : [
+          consequence(
+            'warn',
+            `${formatList(neighbors, MAX_LISTED_SERVICES)} can reach the database, but will not be updated.`,
+            'A service with its own copy of the password will lose access.',
+          ),
+        ]),
+  ]
 }
 
 const describeLabels = ({ from }: RotationPlan): string =>

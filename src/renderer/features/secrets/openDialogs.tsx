@@ -1,5 +1,5 @@
 // Opens the dialogs that create or rotate a secret or config, or renew a certificate.
-import { Button, NumberInput } from '@mantine/core'
+import { Button, Checkbox, NumberInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { SwarmObject, ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
@@ -122,20 +122,22 @@ function RotateDialog({ connectionId, object, versions, to, control, isRenewal =
   const { kind, name } = object
   // Not a form value, because those are saved in drafts.
   const [key, setKey] = useState('')
-  const initial: ValueForm & { readonly keep: string | number } = {
+  const initial: ValueForm & { readonly keep: string | number; readonly changePassword: boolean } = {
     ...emptyValue,
+    changePassword: true,
     keep: 1,
     ...(to !== undefined && { source: 'version', version: to.name, keep: Math.max(1, versions.length - 1) }),
   }
   const form = useFormState({
     initial,
-    validate: ({ keep, ...value }) => {
+    validate: ({ keep, changePassword, ...value }) => {
       const parsed = parseValue(kind, value)
       return validateAction({
         kind: `${kind}.rotate`,
         [kind]: name,
         keep: keep === '' ? null : Number(keep),
         data: 'data' in parsed ? parsed.data : null,
+        ...(kind === 'secret' && { changePassword }),
         ...((isRenewal || (key !== '' && hasCertificate(value))) && { key }),
       })
     },
@@ -176,7 +178,7 @@ function RotateDialog({ connectionId, object, versions, to, control, isRenewal =
         />
       }
     >
-      {({ refusal }) => (
+      {({ preview, refusal }) => (
         <>
           {draft.notice}
           {!isRenewal && (
@@ -190,6 +192,12 @@ function RotateDialog({ connectionId, object, versions, to, control, isRenewal =
               }
               versions={versions.length > 1 ? versions : []}
               onChange={form.set}
+            />
+          )}
+          {preview?.passwordOf !== undefined && (
+            <Checkbox
+              label={`Also change the password in ${preview.passwordOf}`}
+              {...form.checkbox('changePassword')}
             />
           )}
           {hasKeyField && (

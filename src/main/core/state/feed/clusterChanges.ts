@@ -66,6 +66,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'outdatedBackups',
     'unfinishedDeploys',
     'containerFiles',
+    'oldPasswords',
   ] as const
   if (Object.keys(fields).length === 0 && healthInputs.every((key) => before[key] === after[key])) return null
   const health =

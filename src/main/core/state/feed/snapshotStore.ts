@@ -26,6 +26,7 @@ export type CheckResults = Pick<
   | 'outdatedBackups'
   | 'unfinishedDeploys'
   | 'containerFiles'
+  | 'oldPasswords'
 >
 
 export class SnapshotStore {

@@ -59,7 +59,9 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...checkBackups(state),
     ...checkHostAccess(state),
     ...withDeployFindings(serviceFindings(state), state),
-    ...(state.containerFiles ?? []).filter(({ link }) => state.services.has(link?.id ?? '')),
+    ...[...(state.containerFiles ?? []), ...(state.oldPasswords ?? [])].filter(({ link }) =>
+      state.services.has(link?.id ?? ''),
+    ),
     ...siteFindings(state).map(finding),
   ]
   const bySeverity = (wanted: HealthFinding['severity']): HealthReason[] =>
