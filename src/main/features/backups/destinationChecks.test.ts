@@ -128,6 +128,12 @@ test('the last good backup is of the data that failed, and is not damaged', () =
   )
 })
 
+test('the backups of the failed run are not called the last good backup', () => {
+  const options = { state: null, isListed: true, dueSince: since }
+  expect(describeLastBackup([backupAt(since)], options)).toBe('Other data was saved 2 hours ago.')
+  expect(describeLastBackup([], options)).toBe('Last good backup: none.')
+})
+
 test('lists a new destination at once, and names no last backup until then', async () => {
   const { saved, open, check } = setup(null)
   saved.seenAt = null

@@ -175,6 +175,8 @@ export function describeLastBackup(
   )
   const times = selectInUse(newest, state).map(({ createdAt }) => createdAt)
   const time = times.find((each) => each < dueSince) ?? times[0]
+  if (time !== undefined && dueSince !== '' && time >= dueSince)
+    return `Other data was saved ${formatBackupAge(time)} ago.`
   return `Last good backup: ${time === undefined ? 'none' : `${formatBackupAge(time)} ago`}.`
 }
 

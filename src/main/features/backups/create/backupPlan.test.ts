@@ -125,6 +125,18 @@ describe('a share', () => {
     expect(items).toMatchObject([{ databases: [{ name: 'db' }] }])
   })
 
+  it('is listed as excluded if no node has its volume and all its services are stopped', () => {
+    const VolumeOptions = { DriverConfig: { Options: NFS_OPTIONS } }
+    const mount = { Type: 'volume', Source: 'media', Target: '/m', VolumeOptions }
+    const stopped = service('api', [mount], { mode: { kind: 'replicated', replicas: 0 } })
+    expect(planBackup(inventory([stopped], []), allData)).toMatchObject({
+      items: [],
+      excluded: ['media (until api starts)'],
+    })
+    const shared = inventory([stopped, service('cron', [mount])], [])
+    expect(kinds(planBackup(shared, allData))).toEqual(['missing media'])
+  })
+
   it('is reported if no node has its volume', () => {
     const mount = {
       Type: 'volume',

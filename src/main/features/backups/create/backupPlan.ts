@@ -180,6 +180,13 @@ export function planBackup(
   const data = context.all.filter((each) => isInScope(each) || each.services.some((name) => names.has(name)))
   const unsupportedInScope = unsupported.filter(isInScope)
   const { failed, skippedNodes } = checkUnreadNodes(services, stack === undefined, context)
+  // A stopped service does not create its share's volume, so every retry would fail too.
+  const idleShares = findUnmountedShares(state, volumes).filter(
+    (share) =>
+      services.some(({ name }) => share.services.includes(name)) &&
+      state.services.values().every((each) => !share.services.includes(each.name) || isScaledToZero(each)),
+  )
+  const skipped = [...exclude, ...idleShares.map(({ name }) => name)]
   const items = withoutDuplicates([
     ...data.flatMap((each) =>
       isLeftOut(each, exclude) || !includesType({ hostFolders, containerFolders }, each)
@@ -188,7 +195,7 @@ export function planBackup(
     ),
     ...(failed.length > 0
       ? failed
-      : planUnmountedShares(services, context).filter((item) => !exclude.includes(nameOf(item)))),
+      : planUnmountedShares(services, context).filter((item) => !skipped.includes(nameOf(item)))),
     ...planLostVolumes(services, context).filter((item) => !exclude.includes(nameOf(item))),
   ]).map(withOmitted)
   const containerPaths = listPaths(data.filter(({ containers }) => containers !== undefined))
@@ -200,6 +207,7 @@ export function planBackup(
     excluded: [
       ...(containerFolders === false ? containerPaths : []),
       ...new Set(data.flatMap((each) => (isLeftOut(each, exclude) ? each.name : []))),
+      ...idleShares.map((share) => `${share.name} (until ${share.services.join(' or ')} starts)`),
       ...listWritersOfDumped(services, items, context),
       ...unsupportedInScope.flatMap(({ service, target, excluded }) =>
         excluded ? `${service} at ${target}` : [],
@@ -209,6 +217,9 @@ export function planBackup(
     skippedNodes,
   }
 }
+
+const isScaledToZero = (service: Service): boolean =>
+  isStopped(service) || (service.mode.kind === 'replicated' && service.mode.replicas === 0)
 
 /** Lists other services that write to a dumped database's volume. Only the dump is saved, so their files are not. */
 const listWritersOfDumped = (
