@@ -38,7 +38,7 @@ const SERVERS = {
     readLog: 'docker exec $(docker ps -qf name=mariadb_db) cat /var/lib/mysql/all.log',
   },
 }
-const waitFor = <T>(check: () => T) => vi.waitFor(check, { timeout: 120_000, interval: 500 })
+const waitFor = <T>(check: () => T) => vi.waitFor(check, { timeout: 75_000, interval: 500 })
 
 describe.skipIf(!canStartLab)('a database’s password, on the lab', { timeout: 400_000 }, () => {
   const folder = freshFolder()
@@ -96,7 +96,7 @@ services:
   db:
     image: registry.lab:5000/${image}${settings}
     secrets: [pw]
-    deploy: { update_config: { monitor: 1s } }${CLIENTS.map(client).join('')}
+    deploy: { endpoint_mode: dnsrr, update_config: { monitor: 1s } }${CLIENTS.map(client).join('')}
   other: { image: 'registry.lab:5000/web:1.0', deploy: { replicas: 0 } }
 volumes: { data: {} }
 secrets: { pw: { file: /tmp/first } }`
@@ -146,7 +146,10 @@ secrets: { pw: { file: /tmp/first } }`
       await waitFor(async () => {
         await swarmdeck.app.handlers.cluster.health({ connectionId }, swarmdeck.context)
         const [last] = await swarmdeck.app.handlers.actions.audit({ limit: 1 }, swarmdeck.context)
-        expect(last, swarmdeck.logged.slice(-3).join()).toMatchObject({ what: 'secret.rotate', outcome: 'converged' })
+        expect(last, swarmdeck.logged.slice(-3).join()).toMatchObject({
+          what: 'secret.rotate',
+          outcome: 'converged',
+        })
       })
       await expectLogins(`killed-${step}`)
     })
@@ -156,12 +159,22 @@ secrets: { pw: { file: /tmp/first } }`
       const service = `${stack}_db`
       const place = { kind: 'folder', path: mkdtempSync(join(folder, 'backups-')) } as const
       await backups.saveDestination({ name: stack, place, isNew: true }, swarmdeck.context)
-      await expectDone({ kind: 'backup.create', sources: [{ kind: 'database', service }], destination: stack })
+      await expectDone({
+        kind: 'backup.create',
+        sources: [{ kind: 'database', service }],
+        destination: stack,
+      })
       await expectDone(rotate('newer'))
       const record = JSON.stringify({ engine: stack, app: 'gone', prefix: 'DB', passwordAs: 'file' })
       await sh('docker service update -d --label-add "swarmdeck.database=$1" $2', record, service)
       const copy = globSync('**/*.json', { cwd: place.path }).find((path) => path.includes(service)) ?? ''
-      await expectDone({ kind: 'backup.restore', destination: stack, copy, name: service, into: { kind: 'inPlace' } })
+      await expectDone({
+        kind: 'backup.restore',
+        destination: stack,
+        copy,
+        name: service,
+        into: { kind: 'inPlace' },
+      })
       await expectLogins('newer')
     })
 
