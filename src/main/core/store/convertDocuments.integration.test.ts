@@ -62,6 +62,7 @@ it.each(['format5', 'format10', 'rules21', '74f928b8'])('keeps the alert names o
     network: 'Network between nodes broken',
     serviceCpu: 'Service busy',
     mount: 'Share or disk not mounted',
+    oldPassword: 'Old database password',
   })
   expect(new Set(rules.map(({ id }) => id)).size).toBe(rules.length)
 })

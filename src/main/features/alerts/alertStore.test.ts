@@ -75,6 +75,7 @@ it.each([
     { id: 'monitoring', channels: ['all', 'pager'] },
     { id: 'shareSplit', channels: ['all'] },
     { id: 'mount', channels: ['all'] },
+    { id: 'oldPassword', channels: ['all'] },
   ])
 })
 

@@ -12,7 +12,7 @@ import { createObjectPreview, labelObjectPreview, removeObjectsPreview } from '.
 import { resolveObjects, removeSecretsOrConfigs } from './removeSecretsOrConfigs.ts'
 import { toPassword } from './passwordChange.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'
-import { changesPassword, planPassword } from './passwordPlan.ts'
+import { changesPassword, planPassword, planRequestedPassword } from './passwordPlan.ts'
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import { listStacks, planRotation, toFileRotation } from './rotationPlan.ts'
@@ -33,8 +33,8 @@ const rotate = defineAction<'secret.rotate' | 'config.rotate'>({
   propose: async (action, context) => {
     const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
     const plan = planRotation(action, await listObjects(context.engine, kind, context.signal))
-    const password = await planPassword(plan, context)
-    const apps = changesPassword(action, password) ? password.apps.map(({ service }) => service) : []
+    const apps =
+      (await planRequestedPassword(action, plan, context))?.apps.map(({ service }) => service) ?? []
     return proposeRestarts([...new Set([...plan.affected, ...apps].map(({ id }) => id))], context)
   },
   preview: async (action, context) => {

@@ -29,6 +29,15 @@ export interface PasswordPlan {
 export const changesPassword = (action: RotateAction, { databases, apps }: PasswordPlan): boolean =>
   action.kind === 'secret.rotate' && action.changePassword === true && databases.length + apps.length > 0
 
+export async function planRequestedPassword(
+  action: RotateAction,
+  plan: RotationPlan,
+  context: ActionContext,
+) {
+  const found = 'changePassword' in action ? await planPassword(plan, context) : undefined
+  return found && changesPassword(action, found) ? found : undefined
+}
+
 /** Includes the databases that already use the new version, because a rotation may have been interrupted. */
 export async function planPassword(plan: RotationPlan, context: ActionContext): Promise<PasswordPlan> {
   const { engine, tools, signal } = context

@@ -20,7 +20,7 @@ import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { markOldPasswords } from './oldPasswords.ts'
 import { PasswordChange } from './passwordChange.ts'
-import { changesPassword, planPassword } from './passwordPlan.ts'
+import { planRequestedPassword } from './passwordPlan.ts'
 import { createPasswordSteps } from './passwordSteps.ts'
 import { inspectPem } from './pemFiles.ts'
 import { toObjectBytes } from './secretOrConfigValue.ts'
@@ -61,9 +61,8 @@ export async function rotateSecretOrConfig(
   const siteCheck = await prepareSiteCheck(plan, context, (verdict) => (siteNote = unverifiedSuffix(verdict)))
   const certificateCheck =
     renewal && (await prepareCertificateCheck(plan, renewal, context, (note) => (certificateNote = note)))
-  const passwordPlan = await planPassword(plan, context)
-  const password =
-    changesPassword(action, passwordPlan) && new PasswordChange(plan, passwordPlan, context.tools)
+  const passwordPlan = await planRequestedPassword(action, plan, context)
+  const password = passwordPlan && new PasswordChange(plan, passwordPlan, context.tools)
   const moves: VersionChange[] = []
   for (const each of plans) {
     let id = each.existing?.id
@@ -105,7 +104,7 @@ export async function rotateSecretOrConfig(
     follow: { kind: 'steps', run: (tools, stop) => runSteps(steps, summary, tools, stop) },
     warnings: warning === undefined ? [] : [warning],
     // Switching a certificate to its old version also switches its keys.
-    undo: createUndoAction(plan, action, password !== false),
+    undo: createUndoAction(plan, action, password !== undefined),
     // The journal keeps this action, and the next start finishes it if it changes a password.
     action:
       masked.kind === 'secret.rotate'

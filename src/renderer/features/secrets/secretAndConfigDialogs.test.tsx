@@ -61,6 +61,7 @@ describe('the list of versions', () => {
           connectionId: 'c1',
           action: {
             kind: 'secret.rotate',
+            changePassword: true,
             secret: 'db_v2',
             data: { from: 'version', name: 'db_v2' },
             keep: 1,
@@ -74,7 +75,13 @@ describe('the list of versions', () => {
     renderCluster(versions(secret('db_v2', 'web'), secret('db', 'api'))).emitOperation({
       ...operation(),
       state: 'running',
-      action: { kind: 'secret.rotate', secret: 'db', data: { from: 'hidden' }, keep: 1 },
+      action: {
+        kind: 'secret.rotate',
+        changePassword: true,
+        secret: 'db',
+        data: { from: 'hidden' },
+        keep: 1,
+      },
       target: { kind: 'secret', id: 'id-db_v2', name: 'db_v2' },
       steps: [{ title: 'Update api', state: 'running', detail: '' }],
     })
