@@ -9,7 +9,7 @@ import { DATA_STORES } from '../../../shared/databases/dataStores.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
 import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { consequence, forService, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import type { PasswordPlan } from './passwordPlan.ts'
@@ -37,7 +37,6 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
   const lockout = password
     ? []
     : [...describeLockout(plan, context), ...describeStaleVariables(plan, context)]
-  const unlistedCount = affected.length - MAX_LISTED_SERVICES
   return {
     subject: from.name,
     title: existing === null ? `Rotate ${from.base}?` : `Switch every service to ${to}?`,
@@ -49,12 +48,7 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
       existing === null
         ? consequence('ok', `${to} will be created.`, `It will contain the new value${describeLabels(plan)}.`)
         : consequence('ok', `${to} already exists.`, 'No new version will be created.'),
-      ...affected
-        .slice(0, unlistedCount > 1 ? MAX_LISTED_SERVICES : affected.length)
-        .flatMap((service) => describeMove(plan, service, context)),
-      ...(unlistedCount > 1
-        ? [consequence('busy', `${unlistedCount} more services will switch to this version.`)]
-        : []),
+      ...affected.flatMap((service) => describeMove(plan, service, context)),
       ...(affected.length === 0 && unrelated.length === 0
         ? [
             existing !== null && existing.users.length > 0
@@ -247,22 +241,34 @@ function describeMove(
       : `${pluralize(count, 'task')} will restart${facts === undefined ? '' : formatPace(count, facts.update)}`
   return [
     uses.length === 0
-      ? consequence(
-          'busy',
-          `${name} will resume its update to ${to}.`,
-          'The update is paused, so some tasks may still use the old version.',
+      ? forService(
+          name,
+          consequence(
+            'busy',
+            `${name} will resume its update to ${to}.`,
+            'The update is paused, so some tasks may still use the old version.',
+          ),
+          `Resumes its update to ${to}.`,
         )
-      : consequence(
-          'busy',
-          `${name} will switch from ${sources} to ${to}.`,
-          `The ${kind} will still be mounted at ${targets}; ${effect}.`,
+      : forService(
+          name,
+          consequence(
+            'busy',
+            `${name} will switch from ${sources} to ${to}.`,
+            `The ${kind} will still be mounted at ${targets}; ${effect}.`,
+          ),
+          `Switches from ${sources} to ${to}; ${effect}.`,
         ),
     ...(service !== undefined && !runsAsJob && service.running < service.desired
       ? [
-          consequence(
-            'warn',
-            `${name} has ${service.running} of ${service.desired} tasks running.`,
-            'The rotation will wait until all of them run.',
+          forService(
+            name,
+            consequence(
+              'warn',
+              `${name} has ${service.running} of ${service.desired} tasks running.`,
+              'The rotation will wait until all of them run.',
+            ),
+            `Has ${service.running} of ${service.desired} tasks running.`,
           ),
         ]
       : []),
