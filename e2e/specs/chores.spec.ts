@@ -1,6 +1,7 @@
 // An admin's yearly chores on an inherited swarm. Each checks its result as a client would.
 import { replaceServer } from '../chores/replaceServer.ts'
 import { updateImages } from '../chores/updateImages.ts'
+import { findWhatChanged, readMetricsInOutage, readYearOfPeaks } from '../chores/history.ts'
 import { expect, test } from '../fixtures/inherited.ts'
 
 test.describe('on an inherited swarm', { tag: '@lab' }, () => {
@@ -14,4 +15,10 @@ test.describe('on an inherited swarm', { tag: '@lab' }, () => {
   test('replaces a server', ({ inherited }) => replaceServer(inherited))
 
   test('updates all images', ({ inherited }) => updateImages(inherited))
+
+  test('answers what changed and how full a server was', async ({ inherited }) => {
+    await findWhatChanged(inherited)
+    await readYearOfPeaks(inherited)
+    await readMetricsInOutage(inherited)
+  })
 })
