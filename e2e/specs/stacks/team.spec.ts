@@ -88,6 +88,8 @@ test('follows a colleague’s deploys, waits for them, and turns the history off
       const row = (hasText: string) => main.getByRole('listitem').filter({ hasText })
       await expect(row('shop revision 2 (commit abcdef0) deployed')).toContainText('GitHub Actions')
       await expect(row('shop revision 5 deployed')).toContainText('bob@')
+      // The window’s own revision is inside the row of its action.
+      await expect(row('Deployed shop')).toContainText('4 events')
     })
 
     await test.step('the setting applies to everyone, and local histories stay', async () => {

@@ -74,7 +74,9 @@ function hasMadeRevision(entry: AuditEntry, revision: SwarmEvent, ownEvents: rea
   const { who, host, target, outcome } = entry
   const { actorName: stack, attributes } = revision
   // The audit log has only the actions of this installation and its always-on host.
-  if (attributes['imported'] !== String(host !== undefined) || attributes['author'] !== who) return false
+  if (attributes['imported'] !== String(host !== undefined)) return false
+  // An author may be followed by the computer's name.
+  if (!`${attributes['author']}@`.startsWith(`${who}@`)) return false
   const at = timeOf(revision)
   if (outcome === 'refused' || at < timeOf(entry) - TOLERANCE_MS || at > lastWriteOf(entry) + TOLERANCE_MS)
     return false

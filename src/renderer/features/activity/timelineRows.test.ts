@@ -95,7 +95,7 @@ test('a revision heads the events of its deploy or edit, unless the audit log ha
       type: 'other',
       action: 'revision',
       text: 'revision 2',
-      attributes: { imported, author: 'anna' },
+      attributes: { imported, author: 'anna@laptop' },
     })
   const update = started(2, 'shop_web')
   expect(rowsFor([revision(-1, 'false'), update], [deploy])).toEqual([['deployed', 2]])
@@ -105,6 +105,7 @@ test('a revision heads the events of its deploy or edit, unless the audit log ha
     1,
   ])
   expect(rowsFor([update, revision(3, 'true')])).toEqual([['shop revision 2', 1]])
+  expect(rowsFor([revision(1, 'true'), { ...revision(3, 'true'), actorId: 'next' }])).toHaveLength(2)
   expect(rowsFor([update, revision(30, 'true')])).toHaveLength(2)
 })
 

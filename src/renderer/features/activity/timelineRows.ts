@@ -78,7 +78,9 @@ function stackOf(name: string, stacks: ReadonlySet<string>): string | null {
 /** A deploy changes each object once, so a second change starts a new row. So does a second revision. */
 function isSameDeploy(event: SwarmEvent, group: EventGroup): boolean {
   const changes = group.map((each) => each.event).filter((each) => !isUpdateResult(each))
-  const isRepeated = changes.some(({ type, actorId }) => type === event.type && actorId === event.actorId)
+  const isRepeated = changes.some(
+    ({ type, actorName }) => type === event.type && actorName === event.actorName,
+  )
   return !isRepeated && Date.parse(event.at) - Date.parse(changes.at(-1)?.at ?? '') < GROUP_WINDOW_MS
 }
 
