@@ -51,8 +51,14 @@ export class ActionDialog {
     await this.root.page().getByRole('menuitem', { name: 'On a schedule…' }).click()
   }
 
-  /** Clicks the confirm button and waits until the action has been accepted. */
+  /** Clicks the confirm button and waits until the action has been accepted. Promises to commit any lines. */
   async confirm(name: string): Promise<void> {
+    const promise = this.root.getByRole('checkbox', { name: 'I will add these lines', checked: false })
+    await promise
+      .or(this.button(name).and(this.root.locator(':enabled')))
+      .first()
+      .waitFor()
+    if (await promise.isVisible()) await promise.click()
     await this.button(name).click()
     await expect(this.root).toBeHidden()
   }

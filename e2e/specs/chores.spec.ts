@@ -1,16 +1,17 @@
 // An admin's yearly chores on an inherited swarm. Each checks its result as a client would.
+import { changeInheritedStack } from '../chores/inheritedStack.ts'
 import { replaceServer } from '../chores/replaceServer.ts'
+import { makeStagingCopy } from '../chores/stagingCopy.ts'
 import { updateImages } from '../chores/updateImages.ts'
 import { findWhatChanged, readMetricsInOutage, readYearOfPeaks } from '../chores/history.ts'
-import { expect, test } from '../fixtures/inherited.ts'
+import { test } from '../fixtures/inherited.ts'
 
 test.describe('on an inherited swarm', { tag: '@lab' }, () => {
   test.describe.configure({ timeout: 900_000 })
 
-  test('connects through the bastion', async ({ inherited }) => {
-    const screen = await inherited.open('nodes')
-    await expect(screen.main).toContainText('node2')
-  })
+  test('finds a variable, and changes and adopts a stack', ({ inherited }) => changeInheritedStack(inherited))
+
+  test('makes a staging copy with production’s data', ({ inherited }) => makeStagingCopy(inherited))
 
   test('replaces a server', ({ inherited }) => replaceServer(inherited))
 

@@ -130,7 +130,7 @@ function withConnectionHint(error: AppError, isSaved: boolean): AppError {
     )
   if (error.code === 'ssh.hostKeyUnknown')
     return withHint(
-      `Verify the fingerprint, then ${isSaved ? 'trust it in Swarmdeck' : 'pass it with --host-key'} or add the key to ~/.ssh/known_hosts.`,
+      `Verify the fingerprint, then ${isSaved ? 'trust it in Swarmdeck' : 'pass it with --host-key'} or add the key to ~/.ssh/known_hosts.${isSaved ? '' : ' If you have trusted it in Swarmdeck, pass --cluster NAME instead.'}`,
     )
   if (error.code === 'ssh.secretNeeded' || error.code === 'ssh.passphraseNeeded')
     return withHint(

@@ -59,6 +59,7 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'preview of app.addCertificate': 'input.invalid',
   'preview of app.removeCertificate': 'engine.notFound',
   'preview of app.beside': 'input.invalid',
+  'preview of stack.adopt': 'engine.conflict',
   'preview of database.switch': 'input.invalid',
   'preview of database.prune': 'input.invalid',
   'preview of node.openPort': 'input.invalid',

@@ -646,6 +646,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
   'PUT /api/swarm/site-checks': { enabled: true },
   'POST /api/actions': { kind: 'service.restart', service: 'shop_web' },
+  'POST /api/swarm/stacks/:stack/duplicate': { name: 'copy' },
   'POST /api/swarm/rebuild': { scope: { kind: 'node', node: 'gone' } },
   'POST /api/swarm/rebuild/proposal': { scope: { kind: 'node', node: 'gone' } },
   'POST /api/backups/accept-size': { dataId: 'database:auth_db' },

@@ -426,6 +426,14 @@ export const siteSettingsQuery = (client: Client, connectionId: string) =>
   })
 
 /** Secret and config names for autocomplete and search. New objects appear within a minute. */
+export const variablesQuery = (client: Client, connectionId: string) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'variables'],
+    queryFn: ({ signal }) => client.services.variables({ connectionId }, { signal }),
+    staleTime: 10_000,
+    retry: false,
+  })
+
 export const objectNamesQuery = (client: Client, connectionId: string) =>
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'objectNames'],

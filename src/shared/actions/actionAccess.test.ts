@@ -57,9 +57,11 @@ it('limits these actions to resources, sources or tokens for all clusters', () =
     service.rollback: service web
     service.scale: service web
     service.unpin: service web, service db
+    stack.adopt: stack shop
     stack.build: stack shop
     stack.deploy: stack shop
     stack.deployNewest: stack shop, repository /repo
+    stack.duplicate: all clusters
     stack.remove: stack shop, volume files
     stack.restore: stack shop, revision r
     stack.start: stack shop

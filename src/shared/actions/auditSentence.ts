@@ -6,8 +6,8 @@ import { capitalize } from '../text/strings.ts'
 type Entry = Pick<AuditEntry, 'what' | 'target' | 'text' | 'outcome' | 'detail'>
 type VerbForms = readonly [base: string, past: string, gerund: string]
 
-const REGULAR_VERBS = `accept add attach authorize back change close copy create delete demote deploy detach disconnect
-  dismiss download drain edit finish force forward install join migrate mount move mute open promote pull rebalance
+const REGULAR_VERBS = `accept add adopt attach authorize back change close copy create delete demote deploy detach disconnect
+  dismiss download drain duplicate edit finish force forward install join migrate mount move mute open promote pull rebalance
   reconnect remount remove rename renew replace restart restore restrict revoke roll rotate save scale start switch test
   trust turn uninstall unlock unmute update upgrade upload use view`
 

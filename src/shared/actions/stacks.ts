@@ -229,7 +229,30 @@ export const restoreProject = describeAction(
   },
 )
 
+/** Saves the generated file of a stack without a history as its first revision. No service changes. */
+export const adoptStack = describeAction(z.object({ kind: z.literal('stack.adopt'), stack: stackName }), {
+  offers: [{ on: 'stack', label: 'Adopt', toAction: ({ name }) => ({ kind: 'stack.adopt', stack: name }) }],
+  resources: ({ stack }) => toStackResources('stack', stack),
+  verb: () => 'Adopt',
+  labels: ({ stack }) => onStack(stack, `Adopting ${stack}`, 'adopt'),
+  commands: () => [],
+})
+
+/** Creates a copy of a stack with the data of its latest backups. Only the copy's databases start. */
+export const duplicateStack = describeAction(
+  z.object({ kind: z.literal('stack.duplicate'), stack: stackName, name: stackName }),
+  {
+    isShared: true,
+    verb: () => 'Duplicate',
+    labels: ({ stack, name }) =>
+      onStack(name, `Duplicating ${stack} as ${name}`, `create as a copy of ${stack}`),
+    commands: () => [],
+  },
+)
+
 export const stackDescriptions = [
+  duplicateStack,
+  adoptStack,
   buildStack,
   deployStack,
   deployNewest,

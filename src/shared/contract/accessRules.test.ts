@@ -98,8 +98,9 @@ it('gives each method these rules', () => {
     viewer, depends on the input, own stacks:
       stacks.adapt stacks.compare stacks.revision terminals.read
     viewer, filtered by stack:
-      services.list stacks.list stacks.removed sites.list secrets.list secrets.watch configs.list
-      configs.watch metrics.watch metrics.now alerts.history volumes.read
+      services.list services.variables stacks.list stacks.removed sites.list secrets.list
+      secrets.watch configs.list configs.watch metrics.watch metrics.now alerts.history
+      volumes.read
     viewer, filtered, any stack:
       automation.runs
     viewer, filtered, filtered by stack:

@@ -11,6 +11,14 @@ const byReference = onConnection.extend({ service: z.string().min(1) })
 export const servicesContract = {
   list: query(onConnection, z.array(service), { stacks: filterByStack }),
   get: query(byReference, service, { stacks: scopedByField('service') }),
+  /** The variables of all services, for searching. A value that may be secret is empty. */
+  variables: query(
+    onConnection,
+    z.array(
+      z.object({ service: z.string(), stack: z.string().nullable(), name: z.string(), value: z.string() }),
+    ),
+    { stacks: filterByStack },
+  ),
   /** The raw Docker object. */
   inspect: query(byReference, z.unknown(), { stacks: scopedByField('service') }),
   /** All of the service's tasks in Docker's history, including stopped ones, newest first within each slot. */

@@ -326,6 +326,8 @@ export const stacksContract = {
     onConnection.extend({
       stack: z.string().min(1).optional(),
       service: z.string().min(1).optional(),
+      /** Moves passwords from the file into `source.env`. */
+      withVariables: z.boolean().optional(),
       /** Returns the files for a copy that has its own volumes, secrets and domains. */
       copy: z.object({ name: stackName, isOtherCluster: z.boolean() }).optional(),
     }),

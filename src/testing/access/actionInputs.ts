@@ -103,6 +103,8 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'stack.deployNewest': { stack },
     'stack.remove': { stack },
     'stack.restore': { stack, revision },
+    'stack.adopt': { stack },
+    'stack.duplicate': { stack, name: 'copy' },
     'stack.start': { stack },
     'stack.stop': { stack },
     'compose.up': { project: stack, held },

@@ -141,6 +141,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     nodeUpdates: { list: [target], get: [target], check: [target] },
     services: {
       list: [target],
+      variables: [target],
       get: [target],
       inspect: [target, { connectionId, service: 'forged' }],
       tasks: [target],

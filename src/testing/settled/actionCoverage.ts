@@ -86,13 +86,14 @@ interface Exceptions {
     | `swarm.${'settings' | 'shareHistory' | 'rotateToken' | 'rotateUnlockKey'}`
     | `alwaysOn.${'move' | 'unmark'}`
     | 'service.exec'
-    | 'stack.build'
+    | `stack.${'adopt' | 'build'}`
   addsOnlyAKeyOrFirewallRule: 'cluster.installSshKey' | 'alwaysOn.authorize' | 'node.openPort'
   hasNoSwarmBeforeOrAfter:
     | `compose.${'up' | 'down'}`
     | `swarm.${'init' | 'join' | 'leave' | 'removeMachines'}`
   needsAComposeProjectOnANode: 'compose.restore'
   leavesLostManagersToRecover: 'swarm.forceNew'
+  checkedInChoresSpec: 'stack.duplicate'
   checkedInGettingStartedSpec: 'swarm.addMachines'
   needsPackageUpdatesOrANewAddress: 'node.update' | 'swarm.renewAddress'
 }

@@ -1,4 +1,5 @@
 // Connects several installations of Swarmdeck to one demo engine.
+import Docker from 'dockerode'
 import { onTestFinished } from 'vitest'
 import { startDemoEngine } from '../../demo/engine.ts'
 import type { AppDeps } from '../../main/core/deps.ts'
@@ -19,5 +20,5 @@ export async function startSharedSwarm() {
     const { id } = await app.handlers.connections.add({ name: user, readOnly, endpoint }, app.context)
     return { app, connectionId: id, ...testStack(app, id, 'shop') }
   }
-  return { socketPath: demo.socketPath, connect }
+  return { socketPath: demo.socketPath, docker: new Docker({ socketPath: demo.socketPath }), connect }
 }

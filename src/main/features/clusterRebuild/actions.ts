@@ -8,6 +8,7 @@ import { defineAction } from '../../core/actions/defineAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { stoppable } from '../apps/index.ts'
 import { assertAccepted, dataAtRiskError, listRisks } from '../preflight/index.ts'
+import { fillCopy } from './fillCopy.ts'
 import { readDefinitionSource } from './planClusterRestore.ts'
 import { readLostNodeSource } from './planLostNodeRestore.ts'
 import { applyChoices, proposeMapping } from './nodeMapping.ts'
@@ -177,4 +178,4 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
   },
 })
 
-export const rebuildActions = { 'cluster.rebuild': rebuild }
+export const rebuildActions = { 'stack.duplicate': fillCopy, 'cluster.rebuild': rebuild }

@@ -1,4 +1,4 @@
-// Restores a cluster, a stack or the services of a lost node from backups.
+// Restores a cluster, a stack, a stack's copy or the services of a lost node from backups.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'

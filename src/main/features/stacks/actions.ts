@@ -5,6 +5,7 @@ import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { adoptStack } from './adoptStack.ts'
 import { deployNewest, deployNewestPreview } from './autoDeploy/deployLatestCommit.ts'
 import { deployPreview, planConsequences } from './deploy/deployPreview.ts'
 import { deployStack } from './deploy/deployStack.ts'
@@ -45,6 +46,7 @@ const remove = defineAction<'stack.remove', StackActionTools>({
 })
 
 export const stackActions = {
+  'stack.adopt': adoptStack,
   'stack.build': buildStack,
   'stack.deploy': deploy,
   'stack.deployNewest': newest,

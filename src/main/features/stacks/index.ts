@@ -52,7 +52,8 @@ export { getSavedVariables, hasAllValues } from './revisions/inheritedVariables.
 export { seedDemoRevisions } from './deploy/demoRevisions.ts'
 export { syncStacks }
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
-export { deployPlan } from './deploy/deployStack.ts'
+export { deployAfter, deployPlan } from './deploy/deployStack.ts'
+export { duplicateStack } from './duplicate/duplicateStack.ts'
 export { findReferencedFiles } from './files/referencedFiles.ts'
 export type { DesiredService } from './model/desiredObjects.ts'
 export type { PrepareReplacement }

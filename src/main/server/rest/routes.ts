@@ -123,6 +123,9 @@ export const routes: readonly Route[] = [
   route('GET', '/api/swarm/stacks', 'List stacks', call('stacks', 'list')),
   route('GET', '/api/swarm/stacks/:stack', 'Get a stack', call('stacks', 'get')),
   route('GET', '/api/swarm/stacks/:stack/revisions', 'List a stack’s revisions', call('stacks', 'revisions')),
+  route('POST', '/api/swarm/stacks/:stack/adopt', 'Save a stack’s generated file as its first revision',
+    act('stack.adopt', { ignoreBody: true })),
+  route('POST', '/api/swarm/stacks/:stack/duplicate', 'Copy a stack with its backed-up data', act('stack.duplicate', longWaitOptions)),
   route('DELETE', '/api/swarm/stacks/:stack', 'Remove a stack', act('stack.remove', longWaitOptions)),
   route('POST', '/api/swarm/deploy-stack', 'Deploy a stack file', stacks.deploy),
 

@@ -23,6 +23,7 @@ import {
 } from './actionLabels.ts'
 import { RiskNotice, omitRiskError, useRiskConsent } from './RiskNotice.tsx'
 import { AdviceText } from './AdviceText.tsx'
+import { mergeAdvice } from './mergeAdvice.ts'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
 import { StackFileDiff } from './StackFileDiff.tsx'
@@ -290,7 +291,7 @@ function PreviewedForm(props: ActionFormProps) {
       }
     >
       {!isFieldsFirst && content}
-      {preview?.advice?.map((advice) => (
+      {mergeAdvice(preview?.advice ?? []).map((advice) => (
         <AdviceText key={`${advice.text}${advice.yaml}`} {...advice} />
       ))}
       {asksForLines && (

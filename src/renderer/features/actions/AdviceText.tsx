@@ -1,9 +1,10 @@
 import { Stack, Text } from '@mantine/core'
 import type { Advice } from '../../../shared/state/operation.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
+import { Fixes } from '../../ui/notice/Fixes.tsx'
 import classes from '../../ui/CommandLine.module.css'
 
-export function AdviceText({ text, yaml }: Advice) {
+export function AdviceText({ text, yaml, offer }: Advice) {
   return (
     <Stack gap={4} miw={0}>
       <Text size="sm" c="dimmed">
@@ -17,6 +18,7 @@ export function AdviceText({ text, yaml }: Advice) {
           <CopyButton text={yaml} label="Copy YAML" />
         </div>
       )}
+      {offer && <Fixes fixes={[{ kind: 'action', label: `${offer.label}…`, action: offer.action }]} />}
     </Stack>
   )
 }

@@ -8,7 +8,7 @@ import { useNavigate } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections, useClusterSnapshots } from '../../api/clusterHooks.ts'
-import { objectNamesQuery, volumeNamesQuery } from '../../api/queries.ts'
+import { objectNamesQuery, variablesQuery, volumeNamesQuery } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useRules } from '../backups/useBackups.ts'
@@ -98,6 +98,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   const isEnabled = connectionId !== null && query !== ''
   const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
+  const variables = useQuery({ ...variablesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const rules = useRules(connectionId)
   const entries = useMemo(
     () =>
@@ -106,10 +107,16 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
         (list ?? []).map((each) => each.connection),
         query,
         connectionId,
-        { secrets: objects?.secrets ?? [], configs: objects?.configs ?? [], volumes: volumes ?? [], rules },
+        {
+          secrets: objects?.secrets ?? [],
+          configs: objects?.configs ?? [],
+          volumes: volumes ?? [],
+          variables,
+          rules,
+        },
         isDesktop,
       ),
-    [states, list, query, connectionId, objects, volumes, rules, isDesktop],
+    [states, list, query, connectionId, objects, volumes, variables, rules, isDesktop],
   )
   useFirstSelected(query)
   return (

@@ -42,6 +42,9 @@ export interface ExtraObjectNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
+  readonly variables?:
+    | ReadonlyArray<{ readonly service: string; readonly name: string; readonly value: string }>
+    | undefined
   readonly rules?: ReadonlyArray<{ readonly id: string; readonly name: string }> | null
 }
 

@@ -3,7 +3,7 @@ import type { Connection } from '../../../shared/model/connection.ts'
 import { address } from '../../api/pageUrls.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status/status.ts'
 import type { PaletteClusterState, ExtraObjectNames, AddEntry } from './entryTypes.ts'
-import { findMatches, type Searchable, type SearchMatch } from './search.ts'
+import { Distance, findMatches, type Searchable, type SearchMatch } from './search.ts'
 import {
   toAppItems,
   toNameItems,
@@ -14,6 +14,9 @@ import {
   type SearchItem,
 } from './searchItems.ts'
 import type { TaskReference } from './objectPages.ts'
+
+const MIN_VARIABLE_QUERY_LENGTH = 4
+const MAX_VARIABLES = 100
 
 type FindMatches = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
 
@@ -88,7 +91,7 @@ export function findTaskCandidates(
 
 export function addExtraObjectEntries(
   { id, name: note }: Connection,
-  { secrets, configs, volumes, rules }: ExtraObjectNames,
+  { secrets, configs, volumes, variables = [], rules }: ExtraObjectNames,
   words: readonly string[],
   addEntry: AddEntry,
 ): void {
@@ -105,4 +108,18 @@ export function addExtraObjectEntries(
         distance,
       )
     }
+  // Short words would match most variables.
+  if (words.join('').length < MIN_VARIABLE_QUERY_LENGTH) return
+  const matches = variables.filter(({ name, value }) => {
+    const text = `${name}=${value}`.toLowerCase()
+    return words.every((word) => text.includes(word))
+  })
+  for (const { service, name, value } of matches.slice(0, MAX_VARIABLES)) {
+    const effect = { kind: 'open', to: address.service(id, service) } as const
+    const label = value === '' ? name : `${name}=${value}`
+    addEntry(
+      { id: `Variables ${service} ${name}`, group: 'Variables', label, note: service, status: null, effect },
+      name.toLowerCase() === words.join('') ? Distance.start : Distance.keyword,
+    )
+  }
 }

@@ -31,6 +31,7 @@ const groupOrder: readonly string[] = [
   'Volumes',
   'Networks',
   'Automation rules',
+  'Variables',
   'Pages',
   settingsGroup,
   'Clusters',
@@ -101,7 +102,9 @@ export function findPaletteEntries(
   return [...Map.groupBy(exact.length === 0 ? found : exact, ({ entry }) => entry.group)]
     .map(([group, matches]) => {
       const sorted = matches.toSorted((a, b) => a.distance - b.distance)
-      return { group, entries: sorted.slice(0, MAX_RESULTS), nearest: sorted[0]?.distance ?? 0 }
+      // A search for a variable must find every service that has it.
+      const limit = group === 'Variables' ? Infinity : MAX_RESULTS
+      return { group, entries: sorted.slice(0, limit), nearest: sorted[0]?.distance ?? 0 }
     })
     .sort((a, b) => a.nearest - b.nearest || groupOrder.indexOf(a.group) - groupOrder.indexOf(b.group))
     .flatMap(({ entries }) => entries.map(({ entry }) => entry))

@@ -2,9 +2,11 @@
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { StackFile } from '../../../shared/model/swarm/stack.ts'
+import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
+import { formatList } from '../../ui/format.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
@@ -27,13 +29,14 @@ function ExportDialog({ target, onClose }: { readonly target: ExportTarget; read
   const client = useClient()
   const query = useQuery({
     queryKey: ['c', target.connectionId, 'export', target.stack, target.service],
-    queryFn: ({ signal }) => client.stacks.export(target, { signal }),
+    queryFn: ({ signal }) => client.stacks.export({ ...target, withVariables: true }, { signal }),
     staleTime: 0,
     gcTime: 0,
     retry: false,
   })
   const name = target.stack ?? target.service ?? 'stack'
   const files = query.data?.source.files ?? []
+  const variables = Object.entries(query.data?.source.env ?? {})
   const composeFile = files.find((file) => file.path === query.data?.source.compose[0])
   return (
     <div className={classes.export}>
@@ -53,6 +56,20 @@ function ExportDialog({ target, onClose }: { readonly target: ExportTarget; read
           <pre className={classes.text} tabIndex={0} aria-label={composeFile.path}>
             {composeFile.text}
           </pre>
+          {variables.length > 0 && (
+            <p className={typography.note}>
+              The file needs {formatList(variables.map(([variable]) => variable))}. Keep the values out of
+              Git.{' '}
+              <CopyButton
+                text={variables
+                  .map(([variable, value]) => `export ${variable}=${shellQuote(value)}\n`)
+                  .join('')}
+                label="Copy the values"
+                variant="text"
+                size="xs"
+              />
+            </p>
+          )}
           {files.length > 1 && (
             <p className={typography.note}>
               The export also includes{' '}

@@ -1,5 +1,5 @@
-// Opens a copy of a stack as a draft in the editor of the chosen cluster.
-import { Select, Text, TextInput } from '@mantine/core'
+// Opens a copy of a stack as a draft in the editor of the chosen cluster, or deploys a copy with data.
+import { Checkbox, Select, Text, TextInput } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { z } from 'zod'
@@ -16,6 +16,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { mapErrorToFields, validate } from '../../ui/form/validation.ts'
 import { formatList } from '../../ui/format.ts'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { stackDraftKey, startDraft } from '../stackDrafts/stackDraft.ts'
 
 const copySchema = z.object({ name: stackName, target: z.string().min(1, 'Choose a cluster.') })
@@ -49,6 +50,7 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
   const form = useFormState({
     initial: {
       name: `${stack}-copy`,
+      fills: false,
       target: (targets.find(({ id }) => id === connectionId) ?? targets[0])?.id ?? '',
     },
     validate: (values) =>
@@ -74,6 +76,26 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
     onClose()
     showDraft()
   }
+  const isSameCluster = form.values.target === connectionId
+  const fields = (
+    <>
+      <TextInput label="Name" {...form.text('name')} {...plainText} data-autofocus />
+      {isSameCluster && scope === null && (
+        <Checkbox label="Fill it from the latest backup" {...form.checkbox('fills')} />
+      )}
+    </>
+  )
+  if (form.values.fills)
+    return (
+      <DraftActionForm
+        connectionId={connectionId}
+        action={form.data && { kind: 'stack.duplicate', stack, name: form.data.name }}
+        confirm="Create the copy"
+        onClose={onClose}
+      >
+        {fields}
+      </DraftActionForm>
+    )
   return (
     <DialogForm
       form={form}
@@ -82,7 +104,7 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
       submitLabel={warnings.length === 0 ? 'Open in editor' : 'Continue'}
       intro="The copy starts with empty volumes. You review it before it is deployed."
     >
-      <TextInput label="Name" {...form.text('name')} {...plainText} data-autofocus />
+      {fields}
       {targets.some(({ id }) => id !== connectionId) && (
         <Select
           label="Cluster"

@@ -4,12 +4,14 @@ import {
   IconCopy,
   IconFileExport,
   IconFileText,
+  IconHistory,
   IconListCheck,
   IconPlayerPlay,
   IconPlayerStop,
   IconRestore,
   IconTrash,
 } from '@tabler/icons-react'
+import { useQuery } from '@tanstack/react-query'
 import { getProjectFolder } from '../../../shared/compose/projectRecord.ts'
 import { isStackStopped, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
@@ -17,11 +19,13 @@ import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import type { ObjectAction, ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.tsx'
 import { useRebuildDisabledReason } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { openExport } from '../services/ExportDialog.tsx'
+import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
 import { openDuplicate, useDeployTargets } from './DuplicateDialog.tsx'
 import { useDeployedSource } from './useDeployedSource.ts'
 import type { StackRow } from './stackRows.ts'
@@ -36,6 +40,7 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
   const canDeploy = useDeployTargets().length > 0
   const editor = address.editStack(connectionId, name)
   const source = useDeployedSource(connectionId, name)
+  const hasNoHistory = useQuery(revisionsQuery(useClient(), connectionId, name)).data?.length === 0
   const hasOrigin = source !== undefined && (source.git ?? getProjectFolder(source)) !== undefined
   const editing: ObjectActions = [
     { label: 'Edit', group: 'change', hasButton: true, icon: IconCode, to: editor },
@@ -62,6 +67,12 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
     icon: IconPlayerPlay,
     ...opens({ kind: 'stack.start', stack: name }),
   }
+  const adopt = {
+    label: 'Adopt this stack…',
+    group: 'change',
+    icon: IconHistory,
+    ...opens({ kind: 'stack.adopt', stack: name }),
+  }
   const stop = {
     label: 'Stop…',
     group: 'change',
@@ -74,6 +85,7 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
     ...editing,
     ...(stack.services.some(isStopped) ? [start] : []),
     ...(isStackStopped(stack.services) ? [] : [stop]),
+    ...(hasNoHistory ? [adopt] : []),
     {
       label: 'Duplicate…',
       group: 'data',

@@ -67,7 +67,7 @@ export function formatStackFile(tree: unknown): string {
   return document
     .toString({ lineWidth: 0, nullStr: '', flowCollectionPadding: false })
     .replace(/^%YAML 1\.1\n---\n/, '')
-    .replace(/…\{(\w+)\}/g, '${$1}')
+    .replace(/…\{(\w+(?::\?)?)\}/g, '${$1}')
 }
 
 const inlineListKeys = new Set([

@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Access } from '../../../../shared/access/access.ts'
+import { maskSecrets } from '../../../../shared/access/mayBeSecret.ts'
 import { maskForViewer } from '../../../../shared/access/maskForViewer.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
@@ -13,6 +14,7 @@ import { readUnlistedNetworks } from '../../state/read/unlistedNetworks.ts'
 import { toStartedSpec } from '../../state/read/stoppedSpec.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { extractVariables } from './extractVariables.ts'
 import { exportStack } from './exportStack.ts'
 import {
   liveFileObject,
@@ -29,6 +31,8 @@ export interface ExportOptions {
   readonly stack?: string | undefined
   /** Exports one service, by ID or name. It does not have to belong to a stack. */
   readonly service?: string | undefined
+  /** Moves passwords from the file into the source's variables. */
+  readonly withVariables?: boolean | undefined
 }
 
 const swarmPools = z.looseObject({
@@ -49,15 +53,21 @@ export async function exportLive(
   access?: Access,
 ): Promise<{ source: StackSource; notes: string[] }> {
   const live = maskForViewer(await readLiveStack(engine, options, signal), access)
+  const env = options.withVariables ? extractVariables(live) : {}
   const { source, notes } = exportStack(live)
   return {
-    source,
+    source: { ...source, env },
     notes: [
       ...(options.service !== undefined && live.stack !== null
         ? [
             `This service belongs to the stack ${live.stack}. Deploying the exported file under the same stack name will change only this service.`,
           ]
         : []),
+      ...(options.withVariables ? source.files : []).flatMap(({ path, text }) =>
+        maskSecrets(text) === text
+          ? []
+          : `${path} may still contain a password. Check it before you share it.`,
+      ),
       ...notes,
     ],
   }

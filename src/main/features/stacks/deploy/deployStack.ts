@@ -1,6 +1,8 @@
 import { keepsOldFiles } from '../../../../shared/compose/planSummary.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Action, ActionOf } from '../../../../shared/actions/index.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import type { Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { runDeploySteps } from './deploySteps.ts'
 import { assertUnchanged } from './applyService.ts'
@@ -70,6 +72,23 @@ export function deployPlan(
       startDeploy(current, await refreshPlan(pendingPlan, turn, tools, each), action, { tools, turn }, each),
   )
 }
+
+/** Runs `steps`, and then plans and deploys the stack under its lock. */
+export const deployAfter = (
+  {
+    stack,
+    action,
+    steps,
+  }: { readonly stack: string; readonly action: Action; readonly steps: readonly Step[] },
+  plan: (engine: Engine, signal: AbortSignal) => Promise<PendingPlan>,
+  context: ActionContext<StackActionTools>,
+): Promise<AcceptedAction> =>
+  deployInTurn(
+    { stack, action, preparation: { kind: 'preparation', steps, revision: undefined } },
+    context,
+    async (engine, signal, turn) =>
+      startDeploy(engine, await plan(engine, signal), action, { tools: context.tools, turn }, signal),
+  )
 
 const prepareImages = (pending: PendingPlan, tools: StackActionTools): Preparation => ({
   kind: 'preparation',

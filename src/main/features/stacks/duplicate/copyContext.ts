@@ -4,6 +4,8 @@ import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
 export interface CopyOptions {
   readonly name: string
   readonly isOtherCluster: boolean
+  /** Set for a copy that gets the original's data. It is called last, and may change the copy. */
+  readonly fill?: (copy: LiveStack) => void
 }
 
 export interface CopyContext extends CopyOptions {

@@ -214,3 +214,30 @@ test.each([false, true])('leaves out a project’s domain (other cluster: %s)', 
   expect(JSON.stringify(spec)).not.toMatch(/traefik|shop\.test/)
   expect(notes).toEqual([expect.stringContaining('The copy does not get shop.test')])
 })
+
+test('a copy with data has no jobs, and only its routed services stay on Traefik’s network', () => {
+  const networks = ['edge', 'backend']
+  const labels = { 'traefik.http.routers.web.rule': 'Host(`shop.test`)', 'traefik.swarm.network': 'edge' }
+  const text = JSON.stringify({
+    services: {
+      web: { image: 'nginx', networks, deploy: { labels } },
+      db: { image: 'redis', networks },
+      newsletter: { image: 'mailer', networks, deploy: { mode: 'replicated-job' } },
+    },
+    networks: { edge: { external: true }, backend: { external: true } },
+  })
+  const original = deploy(stackSource.parse({ files: [{ path: 'a.yml', text }], compose: ['a.yml'] }), 'shop')
+  const { source, notes } = duplicateStack(original, { name: 'test', isOtherCluster: false, fill: () => {} })
+  const copy = deploy(source, 'test')
+  const toName = (target: string) => copy.networks.find(({ Id }) => Id === target)?.Name ?? target
+  const attached = copy.services.map(({ Spec }) => [
+    Spec.Name,
+    Spec.TaskTemplate.Networks.map(({ Target }) => toName(Target)).toSorted(),
+  ])
+  expect(Object.fromEntries(attached)).toEqual({
+    test_db: ['test_backend-private', 'test_edge-private'],
+    test_web: ['edge', 'test_backend-private', 'test_edge-private'],
+  })
+  expect(source.files[0]?.text).toContain('traefik.swarm.network: edge')
+  expect(notes.join()).toMatch(/job shop_newsletter.*On the network edge, the copy can also reach/)
+})

@@ -1,7 +1,6 @@
 // Writes the files for a copy of a stack. They come from the running services, because variables, anchors and
 // overrides in the stack's own files could hide a volume or a domain. The copy has no Git or template origin.
 import { isUtf8 } from 'node:buffer'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AFTER_LABEL } from '../../../../shared/compose/startOrder.ts'
 import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
@@ -10,7 +9,7 @@ import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../../../shared/util/dockerLa
 import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
 import { omitKeys } from '../../../core/compose/export/exportContext.ts'
 import { exportedFile, exportStack } from '../../../core/compose/export/exportStack.ts'
-import { variablePlaceholder } from '../../../core/compose/export/formatStackFile.ts'
+import { extractVariables } from '../../../core/compose/export/extractVariables.ts'
 import { findMigrations } from '../model/readStartOrder.ts'
 import { containersOf, type CopyContext, type CopyOptions, createRenamer } from './copyContext.ts'
 import { separateMounts } from './separateMounts.ts'
@@ -35,7 +34,7 @@ export function duplicateStack(
   const warnings = new Set<string>()
   const original = withoutProjectRoutes(live, warnings)
   const context: CopyContext = { ...options, original, changes: new Set(), warnings }
-  const services = omitPortRelay(context)
+  const services = omitPortRelay(context).filter((each) => !(options.fill && omitJob(context, each)))
   const copy: LiveStack = structuredClone({ ...original, services, stack: options.name, secrets: [] })
   runMigrations(copy)
   separateMounts(context, copy)
@@ -44,12 +43,13 @@ export function duplicateStack(
   const rewrite = renameServices(context, copy, separateNetworks(context, copy))
   renameSecrets(context, copy)
   const configs = copyConfigs(context, copy, rewrite)
-  const env = extractPasswords(copy)
+  options.fill?.(copy)
+  const env = extractVariables(copy, 'COPY_')
 
   const { source, notes: exportNotes } = exportStack({ ...copy, configs })
   const notes = [...context.warnings, ...exportNotes]
   const header = [
-    `A copy of ${original.stack}, without its data.`,
+    `A copy of ${original.stack}, ${options.fill ? 'with' : 'without'} its data.`,
     ...context.changes,
     '',
     'Check before you deploy:',
@@ -87,7 +87,10 @@ function renameServices(context: CopyContext, copy: LiveStack, networks: Readonl
   for (const { Spec } of copy.services) {
     Spec.Name = rename(Spec.Name)
     const omitted = Object.keys(Spec.Labels).filter(
-      (key) => key.startsWith('swarmdeck.') && !COPIED_LABELS.has(key) && Spec.Labels[key] !== 'false',
+      (key) =>
+        key.startsWith('swarmdeck.') &&
+        (!COPIED_LABELS.has(key) || (key === AFTER_LABEL && context.fill !== undefined)) &&
+        Spec.Labels[key] !== 'false',
     )
     const labels = rewriteLabels(omitKeys(Spec.Labels, ...omitted))
     for (const [key, value] of Object.entries(Spec.Labels)) {
@@ -103,6 +106,13 @@ function renameServices(context: CopyContext, copy: LiveStack, networks: Readonl
     if (container.Healthcheck) container.Healthcheck.Test = container.Healthcheck.Test.map(rewrite)
   }
   return rewrite
+}
+
+/** A job cannot be stopped, and would run on real data. */
+function omitJob({ warnings }: CopyContext, { Spec }: LiveStack['services'][number]): boolean {
+  const isJob = RUN_ONCE_LABEL in Spec.Labels || !(Spec.Mode?.Replicated ?? Spec.Mode?.Global)
+  if (isJob) warnings.add(`The copy does not get the job ${Spec.Name}.`)
+  return isJob
 }
 
 /** A rollback can leave a migration with 0 replicas, but the copy's new database needs it. */
@@ -130,7 +140,7 @@ function renameSecrets(context: CopyContext, copy: LiveStack): void {
   )
   for (const use of uses) {
     use.SecretName = rename(use.SecretName)
-    context.changes.add(`The plan asks for the value of the secret ${use.SecretName}.`)
+    if (!context.fill) context.changes.add(`The plan asks for the value of the secret ${use.SecretName}.`)
   }
 }
 
@@ -154,20 +164,4 @@ function copyConfigs(context: CopyContext, copy: LiveStack, rewrite: (text: stri
     const Data = isUtf8(data) ? Buffer.from(rewrite(data.toString())).toString('base64') : Spec.Data
     return { ID, Spec: { ...Spec, Name, Data, Labels: { [STACK_LABEL]: context.name } } }
   })
-}
-
-/** Moves passwords into variables, so that they do not end up in the file's history. */
-function extractPasswords(copy: LiveStack): Record<string, string> {
-  const variables: Record<string, string> = {}
-  for (const container of containersOf(copy))
-    container.Env = container.Env.map((line) => {
-      const [, key, value] = /^([^=]+)=(.+)$/s.exec(line) ?? []
-      if (key === undefined || value === undefined || !mayBeSecret(key, value)) return line
-      const base = `COPY_${key.replace(/\W/g, '_')}`
-      let name = base
-      for (let count = 2; (variables[name] ?? value) !== value; count++) name = `${base}_${count}`
-      variables[name] = value
-      return `${key}=${variablePlaceholder(name)}`
-    })
-  return variables
 }

@@ -6,7 +6,11 @@ import {
   readRelayedPorts,
 } from '../../../../shared/network/portRelay.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
-import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
+import {
+  liveNetwork,
+  type LiveNetwork,
+  type LiveStack,
+} from '../../../core/compose/export/deployedObjectSchemas.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
 import { type CopyContext, createRenamer } from './copyContext.ts'
 
@@ -18,6 +22,7 @@ export function separateNetworks(context: CopyContext, copy: LiveStack): Map<str
     original.networks.map(({ Name }) => Name),
   )
   const owned = copy.networks.filter(({ Labels }) => Labels[STACK_LABEL] === original.stack)
+  if (context.fill) owned.push(...replaceSharedNetworks(context, copy, owned))
   for (const { Spec } of copy.services) {
     const key = stripStackPrefix(original.stack, Spec.Name) ?? Spec.Name
     for (const attachment of Spec.TaskTemplate.Networks) {
@@ -35,13 +40,57 @@ export function separateNetworks(context: CopyContext, copy: LiveStack): Map<str
       )
     }
   }
-  const names = new Map(owned.map(({ Name }) => [Name, rename(Name)]))
+  // A label that names a shared network still means that network.
+  const renamed = owned.filter(({ Labels }) => Labels[STACK_LABEL] === original.stack)
+  const names = new Map(renamed.map(({ Name }) => [Name, rename(Name)]))
   for (const network of owned) {
     network.Name = rename(network.Name)
     network.Labels = { ...network.Labels, [STACK_LABEL]: name }
     network.IPAM = null
   }
   return names
+}
+
+/**
+ * A copy with real data must not answer the original's clients, or reach its databases. Each shared network gets a
+ * private counterpart, and only a service that Traefik routes also stays on Traefik's network.
+ */
+function replaceSharedNetworks(
+  { original, warnings }: CopyContext,
+  copy: LiveStack,
+  owned: readonly LiveNetwork[],
+) {
+  const added: LiveNetwork[] = []
+  const toName = (target: string): string => copy.networks.find(({ Id }) => Id === target)?.Name ?? target
+  const attached = copy.services.flatMap(({ Spec }) =>
+    Spec.TaskTemplate.Networks.map(({ Target }) => toName(Target)),
+  )
+  for (const shared of new Set(attached)) {
+    if (shared === 'host' || owned.some(({ Name }) => Name === shared)) continue
+    const Id = `copy of ${shared}`
+    const isOnShared = ({ Target }: { readonly Target: string }) => toName(Target) === shared
+    const members = copy.services.filter(({ Spec }) => Spec.TaskTemplate.Networks.some(isOnShared))
+    const routed = members.filter(
+      ({ Spec: { Labels } }) =>
+        Labels['traefik.enable'] !== 'false' &&
+        Object.keys(Labels).some((key) => /^traefik\.(http|tcp)\./.test(key)) &&
+        (Labels['traefik.swarm.network'] ?? Labels['traefik.docker.network'] ?? shared) === shared,
+    )
+    if (members.length === routed.length) continue
+    added.push(liveNetwork.parse({ Id, Name: `${shared}-private`, Driver: 'overlay', Scope: 'swarm' }))
+    for (const member of members) {
+      const task = member.Spec.TaskTemplate
+      task.Networks = task.Networks.flatMap((each) =>
+        isOnShared(each) ? [{ ...each, Target: Id }, ...(routed.includes(member) ? [each] : [])] : each,
+      )
+    }
+    if (routed.length > 0)
+      warnings.add(
+        `On the network ${shared}, the copy can also reach the services of ${original.stack}, which have the same short names. Use the copy’s full names before you start it.`,
+      )
+  }
+  Object.assign(copy, { networks: [...copy.networks, ...added] })
+  return added
 }
 
 export function releasePorts({ changes }: CopyContext, copy: LiveStack): void {

@@ -7,6 +7,7 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
+import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import type {
@@ -29,6 +30,7 @@ import {
   type PreparedChange,
 } from './stackFileChange.ts'
 import { listEditedFields } from '../revisions/folderEdits.ts'
+import { describeRotationLines, describeServiceLines } from './linesToCommit.ts'
 import { previewConstraints, saveConstraints } from './stackFileConstraints.ts'
 import { prepareFileRollback } from './stackFileRollback.ts'
 import { prepareFileRotation, saveFileRotation } from './stackFileRotation.ts'
@@ -63,8 +65,14 @@ async function preview(
   const stackFile = shouldSave(request, context.tools)
   if (file === null) return body
   const folder = file instanceof AppError ? undefined : findUndoingFolder(context.tools, file, specs)
-  return withFileChange(body, { stackFile, folder }, stack, file, describeStaleFile)
+  const extended = withFileChange(body, { stackFile, folder }, stack, file, describeStaleFile)
+  if (!(file instanceof AppError && (await hasNoHistory(context, stack)))) return extended
+  const live = await readLiveStack(context.engine, { service: request.service }, context.signal)
+  return { ...extended, advice: [...(body.advice ?? []), ...describeServiceLines(live, specs)] }
 }
+
+const hasNoHistory = async ({ tools, signal }: ActionContext<StackActionTools>, stack: string) =>
+  tools.stacks.revisions.listAll((await tools.clusterState(signal)).info?.swarmId ?? '', stack).length === 0
 
 /** Returns the project's folder if a deploy from it would undo the change. */
 function findUndoingFolder({ stacks }: StackActionTools, file: PreparedChange, specs: SpecPair) {
@@ -228,8 +236,9 @@ export function stackFileTools(stacks: StackTools): StackFileTools {
     previewRotation: async (context, rotation, stack, body, describeStaleFile) => {
       const file = await catchFileUnchanged(() => prepareFileRotation(withStacks(context), rotation, stack))
       if (file === null) return body
+      const needsLines = rotation.kind !== 'volume' && (await hasNoHistory(withStacks(context), stack))
       return withFileChange(
-        body,
+        needsLines ? { ...body, advice: describeRotationLines(stack, rotation) } : body,
         // A deploy keeps a rotated secret.
         {
           ...rotation,
