@@ -100,6 +100,7 @@ export const stackPages: readonly ObjectPage[] = [
   },
   { ...backUp, to: address.stack, ...choose('Back up…') },
   { label: 'Restore', keywords: 'recover', to: address.stack, ...choose('Restore from a backup…') },
+  { label: 'Duplicate', keywords: 'copy clone staging', to: address.stack, ...choose('Duplicate…') },
   { label: 'Export', keywords: '', to: address.stack, buttons: ['Export as stack file…'], isInMenu: true },
   { ...remove, to: address.stack, isInMenu: true },
 ]

@@ -142,6 +142,7 @@ const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: 
   'service.edit': ['edit shop_api', 'Edit shop_api'],
   'stack.deploy': ['deploy stack', 'New stack'],
   'stack.deployNewest': ['redeploy shop', 'Redeploy shop'],
+  'stack.duplicate': ['duplicate shop', 'Duplicate shop…'],
   'stack.remove': ['remove shop', 'Remove shop…'],
   'stack.restore': ['rollback shop', 'History of shop'],
   'swarm.addMachines': ['add server', 'Add a node…'],

@@ -7,11 +7,15 @@ import { isNotFound, orNull } from '../notFound.ts'
 import { getList, pathOf, post, remove, type Filters } from './request.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { isOutOfSequence } from '../retryOnConflict.ts'
+import { trackWrites } from '../trackWrites.ts'
 
 /** Short, because each character adds about 40 entries to `USER_CONFIG_FILTER`. It sorts last in `docker config ls`. */
 export const RESERVED_PREFIX = 'z-.'
 const NAME_PREFIX = `${RESERVED_PREFIX}swarmdeck-`
 const about = 'Swarmdeck’s data in the swarm'
+
+/** The audit log must not list these configs. */
+const untracked = <T>(write: () => T): T => trackWrites(() => {}, write)
 
 export const isReservedName = (name: string): boolean => name.toLowerCase().startsWith(RESERVED_PREFIX)
 
@@ -86,7 +90,7 @@ export async function createInternalConfig(
 ): Promise<string | null> {
   const body = { Name: NAME_PREFIX + name, Labels: labels, Data: data.toString('base64') }
   try {
-    const response = await post(engine, { path: '/configs/create', body, about }, signal)
+    const response = await untracked(() => post(engine, { path: '/configs/create', body, about }, signal))
     return parseRecord(configRecord.pick({ ID: true }), response, 'a config').ID
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.conflict') return null
@@ -103,7 +107,8 @@ export async function relabelInternalConfig(
 ): Promise<boolean> {
   const body = { Name: NAME_PREFIX + name, Labels: labels }
   try {
-    await post(engine, { path: `${pathOf('config', id)}/update`, query: { version }, body, about }, signal)
+    const path = `${pathOf('config', id)}/update`
+    await untracked(() => post(engine, { path, query: { version }, body, about }, signal))
     return true
   } catch (error) {
     if (isNotFound(error) || isOutOfSequence(error)) return false
@@ -112,5 +117,5 @@ export async function relabelInternalConfig(
 }
 
 export async function removeInternalConfig(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
-  await orNull(remove(engine, pathOf('config', id), about, signal))
+  await orNull(untracked(() => remove(engine, pathOf('config', id), about, signal)))
 }
