@@ -44,8 +44,8 @@ export async function replaceServer(inherited: Inherited): Promise<void> {
   await page.getByRole('option', { name: 'node3' }).click()
   await expect(dialog.button('Move 5 services and drain')).toBeVisible({ timeout: 60_000 })
   await expect(dialog.root.getByRole('row', { name: /office_files, office_thumbs/ })).toBeVisible()
-  if (await dialog.root.getByRole('checkbox').count())
-    await dialog.root.getByLabel('I will add these lines to the stack’s file').check()
+  await expect(dialog.root.getByRole('group', { name: 'Lines for the stack file' })).toContainText('node3')
+  await expect(dialog.button('Move 5 services and drain')).toBeDisabled()
   await dialog.confirm('Move 5 services and drain')
   await screen.operations.expectDone('Moving all from node2 to node3', SLOW.timeout)
 
