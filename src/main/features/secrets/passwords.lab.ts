@@ -194,6 +194,8 @@ secrets: { pw: { file: /tmp/first } }`
       expect(await listOld()).toEqual([])
       await deploy()
       await waitFor(async () => expect(await listOld()).toHaveLength(4))
+      const readState = `docker service inspect -f '{{.UpdateStatus.State}}' ${stack}_db`
+      await waitFor(async () => expect(await sh(readState)).toBe('completed'))
       await expect(swarmdeck.run(connectionId, rotate('refused'))).rejects.toThrow(
         /cannot log in|not running/,
       )
