@@ -8,6 +8,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import { buildMessage, splitTitle } from './alertMessage.ts'
 import type { AlertDetails } from './alertStore.ts'
+import { findOldPasswords } from '../secrets/oldPasswords.ts'
 import { defaultAlertRules } from './defaultRules.ts'
 import { evaluateRules } from './evaluateRules.ts'
 import { stub } from '../../../testing/stub.ts'
@@ -123,6 +124,19 @@ function createBrokenCluster() {
         ],
       ]),
     },
+    oldPasswords: findOldPasswords([
+      stub({
+        id: 'old',
+        name: 'db_password',
+        labels: {},
+        users: [stub({ serviceId: 'web', service: 'web' })],
+      }),
+      stub({
+        id: 'new',
+        labels: { 'swarmdeck.password': '{"current":"db_password_v2","old":["old"]}' },
+        users: [],
+      }),
+    ]),
     splitShares: [
       {
         volume: 'photos',
