@@ -34,10 +34,12 @@ function getLatestVersion({ versions: [newest] }: AppRecord): AppVersion {
   return newest
 }
 
-/** A swarm secret, mounted in the container as a file of the same name. */
+/** A swarm secret, mounted in the container as a file. */
 export interface SecretReference {
   readonly id: string
   readonly name: string
+  /** The file's name. Defaults to the secret's. */
+  readonly target?: string
 }
 
 /** The swarm resources that an app uses, looked up before a deploy or a settings change. */
@@ -201,9 +203,9 @@ export function withSecrets(spec: RawSpec, secrets: readonly SecretReference[]):
   const current = existing.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []
   return withContainer(spec, {
     Secrets: secrets.map(
-      ({ id, name }) =>
+      ({ id, name, target = name }) =>
         current.find(({ SecretID }) => SecretID === id) ?? {
-          File: { Name: name, UID: '0', GID: '0', Mode: 0o444 },
+          File: { Name: target, UID: '0', GID: '0', Mode: 0o444 },
           SecretID: id,
           SecretName: name,
         },

@@ -9,6 +9,7 @@ import {
   type DatabaseRecord,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
+import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
@@ -31,10 +32,13 @@ import { orNull } from '../../core/docker/notFound.ts'
 import { inspectNetwork } from '../../core/state/read/networkDetails.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
-import { readObject } from '../secrets/index.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { updateAndWait } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
+
+/** A rotation gives the secret a version. */
+const isPasswordOf = (database: string, secret: { readonly name: string }): boolean =>
+  versionOf(secret.name).base === passwordSecretName(database)
 
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
@@ -67,7 +71,7 @@ export function withoutAccess(
   const databaseVariables = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
-  const others = secrets.filter((each) => each.name !== passwordSecretName(name))
+  const others = secrets.filter((each) => !isPasswordOf(name, each))
   let next = network === null ? spec : detachNetwork(spec, network)
   if (databaseVariables.length > 0)
     next = withEnv(next, Object.fromEntries(env.filter(([key]) => !databaseVariables.includes(key))))
@@ -99,7 +103,13 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const engine = await tools.engine(signal)
     const network = await networkIdOf(engine, name, signal)
     const isFile = record.passwordAs === 'file'
-    const secret = isFile ? await readObject(engine, 'secret', passwordSecretName(name), signal) : null
+    const mounted = isFile ? secretsOf((await readService(engine, name, signal)).Spec) : []
+    const secret = mounted.find((each) => isPasswordOf(name, each))
+    if (isFile && secret === undefined)
+      throw new AppError(
+        'engine.notFound',
+        `${name} no longer mounts the secret ${passwordSecretName(name)}.`,
+      )
     const variables = connectionVariables(name, record, isFile ? '' : await password(engine, signal))
     const apply = ({ Spec }: RawService): RawSpec => {
       const detachedSpec = [former ?? record, record].reduce(
@@ -111,9 +121,9 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
         ...variablesOf(detachedSpec),
         ...variables,
       })
-      return secret === null
+      return secret === undefined
         ? next
-        : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: passwordSecretName(name) }])
+        : withSecrets(next, [...secretsOf(next), { ...secret, target: passwordSecretName(name) }])
     }
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
