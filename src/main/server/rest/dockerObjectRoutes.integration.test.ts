@@ -70,6 +70,23 @@ it('saves and removes Git credentials, and never returns the token', async () =>
   expect(removed.data).toEqual({ servers: [] })
 })
 
+it('adopts a stack, and passes on the fields of a copy, a Move all and a password change', async () => {
+  expect(await send('POST', 'stacks/auth/adopt')).toMatchObject({ data: { state: 'converged' } })
+  expect(await send('POST', 'stacks/auth/duplicate', { name: 'shop' })).toMatchObject({
+    status: 400,
+    field: 'name',
+  })
+  const drain = { kind: 'node.drain', node: 'demo-node2', moveTo: 'demo-node2' }
+  expect(await send('POST', '/api/actions', drain)).toMatchObject({ status: 400, field: 'moveTo' })
+  const rotate = {
+    kind: 'secret.rotate',
+    secret: 'a',
+    data: { from: 'text', text: 'b' },
+    changePassword: 'yes',
+  }
+  expect(await send('POST', '/api/actions', rotate)).toMatchObject({ status: 400, field: 'changePassword' })
+})
+
 describe('bad input', () => {
   const nfs = { server: '10.0.0.5', path: '/srv' }
   const subnet = (overrides: object) => ({ name: 'n', subnets: [{ subnet: '10.99.0.0/24', ...overrides }] })
