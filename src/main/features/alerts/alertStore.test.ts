@@ -45,6 +45,18 @@ it('keeps ended alerts for 400 days, and finds them by time and content', () => 
   expect(search({ matches: ({ text }) => text === '5', limit: 1 })).toEqual(['5'])
 })
 
+it('lists only the last 30 days as recent', () => {
+  const database = openMemoryDatabase()
+  database.exec(ADD_CONNECTION)
+  const store = createAlertStore(database)
+  const details = { ruleName: 'Down', severity: 'critical', because: null, remedy: null, link: null } as const
+  for (const daysAgo of [31, 29]) {
+    const at = Date.now() - daysAgo * 86_400_000
+    store.resolve(store.create('c1', 'node n', { ...details, text: `${daysAgo}` }, at), at, true)
+  }
+  expect(store.listRecent('c1').map(({ text }) => text)).toEqual(['29'])
+})
+
 it.each([
   ['unchanged', {}, 24],
   ['renamed', { name: 'Mine' }, 0],

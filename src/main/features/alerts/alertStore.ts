@@ -176,8 +176,8 @@ const MAX_RESOLVED_ALERTS = 200
 const LATEST_RESOLVED = `SELECT id FROM (SELECT id FROM alerts
   WHERE ${OF_CLUSTER} AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS})`
 const RETENTION_DAYS = 400
-/** An alert that ended longer ago is no longer announced as resolved. */
-const RESOLVE_WITHIN_MS = 30 * DAY_MS
+/** An alert that ended longer ago appears only in Activity, and is no longer announced as resolved. */
+const RECENT_MS = 30 * DAY_MS
 
 const toIso = (time: number): string => new Date(time).toISOString()
 
@@ -273,9 +273,11 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
           connectionId,
         ),
         ...read(
-          `id IN (${LATEST_RESOLVED} UNION ALL ${LATEST_RESOLVED}) ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS}`,
+          `id IN (${LATEST_RESOLVED} UNION ALL ${LATEST_RESOLVED}) AND +ended_at > ?
+           ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS}`,
           connectionId,
           NO_CLUSTER,
+          toIso(Date.now() - RECENT_MS),
         ),
       ]),
     listHistory: (connectionId, since) =>
@@ -320,7 +322,7 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
         read(
           `${OPEN_OR_ENDED_AFTER} AND (since > ? AND ended_at IS NULL AND document ->> 'heldUntil' IS NULL
            OR document ->> 'resolvedAt' > ?) ORDER BY id`,
-          toIso(Date.parse(time) - RESOLVE_WITHIN_MS),
+          toIso(Date.parse(time) - RECENT_MS),
           time,
           time,
         ),
