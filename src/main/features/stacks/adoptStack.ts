@@ -4,7 +4,9 @@ import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
-import { exportLive, readLiveStack } from '../../core/compose/export/readLiveStack.ts'
+import { exportStack } from '../../core/compose/export/exportStack.ts'
+import { extractVariables } from '../../core/compose/export/extractVariables.ts'
+import { readLiveStack } from '../../core/compose/export/readLiveStack.ts'
 import type { LiveStack } from '../../core/compose/export/deployedObjectSchemas.ts'
 import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
 import { addRevision, settleRevision, toRevisionDocument } from './deploy/recordDeploy.ts'
@@ -27,11 +29,9 @@ const readSharePasswords = ({ stack, services }: LiveStack): [string, string][] 
 async function planAdoption(stack: string, { engine, tools, signal }: ActionContext<StackActionTools>) {
   const { stacks, logins, connection } = tools
   const state = await tools.clusterState(signal)
-  const [live, exported] = await Promise.all([
-    readLiveStack(engine, { stack }, signal),
-    exportLive(engine, { stack, withVariables: true }, signal),
-  ])
-  const env = { ...exported.source.env, ...Object.fromEntries(readSharePasswords(live)) }
+  const live = await readLiveStack(engine, { stack }, signal)
+  const env = { ...extractVariables(live), ...Object.fromEntries(readSharePasswords(live)) }
+  const exported = exportStack(live)
   await stacks.history.sync(connection.id, stack, signal)
   const request = { connectionId: connection.id, stack, source: { ...exported.source, env } }
   const options = { prune: false, resolveImage: 'never', keepImages: true, pinStorage: false } as const
