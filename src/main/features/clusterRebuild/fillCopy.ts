@@ -47,9 +47,9 @@ async function planCopy(action: Duplicate, context: RebuildContext): Promise<Fil
   const taken = plan.secrets.flatMap(({ name }) => (existing.some((each) => each.name === name) ? name : []))
   for (const { name } of plan.volumes) if (await inspectVolume(nodeEngine, name, signal)) taken.push(name)
   if (taken.length > 0)
-    throw new AppError('input.invalid', `An earlier copy left ${formatList(taken)} behind.`, {
+    throw new AppError('input.invalid', `The copy’s names are already in use: ${formatList(taken)}.`, {
       field: 'name',
-      hint: 'Remove them, or choose another name.',
+      hint: 'Choose another name. If a failed copy left these objects behind, you can remove them instead.',
     })
   // The copy's secrets do not exist yet.
   const { findings } = (await planDeploy(action, plan, context)).plan
