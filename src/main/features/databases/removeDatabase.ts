@@ -124,8 +124,14 @@ export const remove = defineAction<'database.remove'>({
         if (data === null) return { state: 'skipped', detail: 'The data location is unknown' }
         const labels = toRetainedLabel({ name, engine, data, others })
         const label = { kind: 'secret.labels', secret: passwordSecretName(name), labels } as const
-        await orNull(labelSecretOrConfig(await tools.engine(signal), label, signal))
-        return { state: 'done', detail: `${data.volume} on ${data.node}` }
+        const location = `${data.volume} on ${data.node}`
+        // Repeated rotations remove the first version of the secret.
+        if ((await orNull(labelSecretOrConfig(await tools.engine(signal), label, signal))) === null)
+          return {
+            state: 'skipped',
+            detail: `The secret no longer exists, so a new database will not reuse ${location}`,
+          }
+        return { state: 'done', detail: location }
       },
     }
     const database = { id: service.id, name }
