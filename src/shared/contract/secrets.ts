@@ -12,7 +12,7 @@ export const secretsContract = {
   get: query(onConnection.extend({ secret: z.string().min(1) }), swarmObject, {
     stacks: { ...scopedByField('secret'), show: filterObjectUsers },
   }),
-  /** Finds the secret or config of a service that holds a certificate. The error says why there is none. */
+  /** Finds the service's secret or config that holds a certificate. Throws AppError `engine.notFound` otherwise. */
   findCertificate: query(onConnection.extend({ service: reference, fingerprint: z.string() }), swarmObject, {
     role: 'operator',
   }),

@@ -1,5 +1,5 @@
-// Changes the password in the databases of a rotation. It can be repeated, because it first finds out which
-// version's value each account has.
+// Changes the password in the databases of a rotation. It is safe to repeat, because it first tests whether each
+// account has the old or the new password.
 import { isUtf8 } from 'node:buffer'
 import { AppError } from '../../../shared/errors.ts'
 import { abortAfter } from '../../../shared/util/withTimeout.ts'

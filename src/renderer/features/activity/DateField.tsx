@@ -10,7 +10,7 @@ interface DateFieldProps {
 }
 
 export function DateField({ until, onChange }: DateFieldProps) {
-  // While a year is typed, the field holds dates such as 0020-01-05.
+  // A partly typed year gives a date such as 0020-01-05, which the field must show but not search for.
   const [typed, setTyped] = useState<string | null>(null)
   const day = until === undefined ? '' : formatFileTime(Date.parse(until)).slice(0, 10)
   return (

@@ -86,7 +86,7 @@ it('keeps the sites, and draws no bars, if the record cannot be read', async () 
   expect(screen.queryByRole('img', { name: /Last 90 days/ })).toBeNull()
 })
 
-it('explains what a site is, and offers Traefik, if there is none', async () => {
+it('explains sites and offers to set up Traefik if the swarm has no sites', async () => {
   renderCluster(<SitesPage />)
   expect(await screen.findByText('No sites yet')).toBeVisible()
   expect(screen.getByRole('button', { name: 'Set up Traefik…' })).toBeVisible()

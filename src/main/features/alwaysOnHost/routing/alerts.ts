@@ -45,7 +45,7 @@ export function routeAlerts(deps: RoutingDeps): Routes {
         const here = await local.alerts.history(input, context)
         const connectionId = link.remoteId(input.connectionId)
         if (connectionId === null) return here
-        // If the host is away or has an earlier release, the copy of its recent alerts remains.
+        // If the host is unreachable or too old to list its history, use the cached copy of its recent alerts.
         const fetched =
           link.session === null
             ? undefined
