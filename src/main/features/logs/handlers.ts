@@ -16,8 +16,11 @@ export function logsHandlers(
         (requestSignal) => clusters.engine(connectionId, requestSignal),
         query,
         signal,
-        async (nodeId, requestSignal) =>
-          (await links.host(connectionId, nodeId, requestSignal)).engine(requestSignal),
+        async (nodeId, requestSignal) => {
+          // A command knows the nodes only after it has read the cluster.
+          await clusters.get(connectionId).feed.partiallySynced(requestSignal)
+          return (await links.host(connectionId, nodeId, requestSignal)).engine(requestSignal)
+        },
       ),
     search: ({ connectionId, ...query }, { signal }) =>
       searchHistory(
