@@ -21,9 +21,11 @@ async function readState({ client, connectionId }: Session, call: { readonly sig
 export async function listServices(session: Session, report: Report): Promise<number> {
   const { client, connectionId, options, terminal } = session
   const { stack } = options
-  const services = await findServices(session)
   const call = { signal: session.startDeadline() }
-  const revisions = await client.stacks.revisions({ connectionId, stack }, call)
+  const [services, revisions] = await Promise.all([
+    findServices(session),
+    client.stacks.revisions({ connectionId, stack }, call),
+  ])
   const { nodes: allNodes = [], tasks: allTasks = [] } = await readState(session, call)
   report.services = services.map((service) => {
     const { id, name, image, health, running, desired, nextRunAt, ports } = service

@@ -4,10 +4,13 @@ import { ClientRequest } from 'node:http'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { ClusterPoller } from '../../main/core/state/feed/clusterPoller.ts'
 import { getPath } from '../../shared/util/json.ts'
+import { keyPair } from '../../testing/docker/keyPairFixture.ts'
+import { startRoundTripRelay } from '../../testing/docker/roundTripRelay.ts'
+import { getKeyFingerprint, startSshServer } from '../../testing/docker/sshServerFixture.ts'
 import { startBuildingEngine } from '../../testing/engine/buildingEngine.ts'
 import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
 
-vi.setConfig({ testTimeout: 60_000 })
+vi.setConfig({ testTimeout: 120_000 })
 
 const CHANNEL = 'http.client.request.start'
 
@@ -20,6 +23,7 @@ async function deployProject() {
       'compose.yaml': `services: { web: ${service}, worker: ${service} }`,
       Dockerfile: 'FROM scratch\nCOPY . /app',
       'page.txt': 'one',
+      '../.ssh/id_ed25519': keyPair('ed25519').private,
     },
     { env: { DOCKER_HOST: `unix://${socketPath}` } },
   )
@@ -40,8 +44,27 @@ async function deployProject() {
     expect(code, err).toBe(0)
     return [...requests]
   }
-  await trace('up --detach')
-  return { write: project.write, trace }
+  /** A busy computer can only add trips, so this returns the lowest count of a few ever more patient runs. */
+  async function countTrips(line: string, expected: number): Promise<number> {
+    const server = await startSshServer({
+      login: (context) => (context.method === 'publickey' ? context.accept() : context.reject(['publickey'])),
+      engine: socketPath,
+    })
+    onTestFinished(() => server.close())
+    const counts: number[] = []
+    for (const quietMs of [40, 40, 80, 160, 320]) {
+      using relay = await startRoundTripRelay({ host: '127.0.0.1', port: server.port }, quietMs)
+      const { code, err } = await project.run(`${line} --host-key ${getKeyFingerprint(server.hostKeys[0])}`, {
+        env: { DOCKER_HOST: `ssh://me@127.0.0.1:${relay.port}` },
+      })
+      expect(code, err).toBe(0)
+      counts.push(relay.countTrips())
+      if (relay.countTrips() <= expected) break
+    }
+    return Math.min(...counts)
+  }
+  await trace('up')
+  return { write: project.write, trace, countTrips }
 }
 
 test('up takes the lock only after the build, and its checks share one read of the cluster', async () => {
@@ -63,17 +86,12 @@ test('up takes the lock only after the build, and its checks share one read of t
   expect(readsBeforeUpdate).toBe(2)
 })
 
-test('ps needs only the first read of the cluster and the history, and logs does not wait for that read', async () => {
-  const { trace } = await deployProject()
-  await trace('up')
-  const requests = await trace('ps')
-  expect(requests.slice(0, 8).toSorted()).toEqual(
-    ['events', 'info', 'networks', 'networks', 'nodes', 'services', 'swarm', 'version'].map(
-      (each) => `GET /${each}`,
-    ),
-  )
-  expect(requests.slice(8, 11)).toEqual(['GET /tasks', 'GET /tasks', 'GET /configs'])
-  expect(requests).not.toContain('GET /services/ID')
-  const logs = await trace('logs --tail 20')
-  expect(logs.lastIndexOf('GET /nodes')).toBeLessThan(logs.indexOf('GET /tasks'))
+test.each([
+  ['ps', 10],
+  ['logs --tail 20', 11],
+  ['history', 10],
+  ['status shop', 11],
+])('%s takes %i round trips over SSH', async (line, expected) => {
+  const { countTrips } = await deployProject()
+  expect(await countTrips(line, expected)).toBe(expected)
 })

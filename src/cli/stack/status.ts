@@ -31,9 +31,11 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const { client, connectionId, terminal } = session
   const { stack } = session.options
   const call = { signal: session.startDeadline() }
-  const cluster = await client.cluster.health({ connectionId }, call)
-  const services = stack === '' ? [] : (await client.stacks.get({ connectionId, stack }, call)).members
-  const revisions = stack === '' ? [] : await client.stacks.revisions({ connectionId, stack }, call)
+  const [cluster, services, revisions] = await Promise.all([
+    client.cluster.health({ connectionId }, call),
+    stack === '' ? [] : client.stacks.get({ connectionId, stack }, call).then(({ members }) => members),
+    stack === '' ? [] : client.stacks.revisions({ connectionId, stack }, call),
+  ])
   const live = revisions.filter((each) => each.live)
   if (stack !== '') report.revisions = live
   const ids = new Set(services.map(({ id }) => id))

@@ -19,7 +19,7 @@ export interface SshServer {
 /**
  * @param options.keys the types of host keys to offer, in order of preference
  * @param options.login accepts or rejects each authentication attempt
- * @param options.engine the fake Docker daemon behind forwarded sockets. If omitted, forwarding is refused.
+ * @param options.engine the fake Docker daemon behind forwarded sockets, or its socket. If omitted, forwarding is refused.
  * @param options.socket the daemon's socket path. If omitted, any path works.
  * @param options.command handles each command. The start confirmation, output and exit code are sent in a
  *   single write, to simulate a busy client that receives them all at once.
@@ -27,7 +27,7 @@ export interface SshServer {
 export async function startSshServer(options: {
   keys?: ReadonlyArray<'ed25519' | 'ecdsa'>
   login: (context: AuthContext) => void
-  engine?: Pick<FakeEngine, 'server'>
+  engine?: Pick<FakeEngine, 'server'> | string
   socket?: string
   command?: (line: string) => { readonly stdout: string; readonly stderr: string; readonly status: number }
   /** The number of sessions to reject before accepting one. */
@@ -50,8 +50,10 @@ export async function startSshServer(options: {
         return
       }
       const channel: ServerChannel = accept()
+      if (typeof options.engine === 'string')
+        pipeline(channel, net.connect(options.engine), channel, () => {})
       // An http.Server accepts any duplex stream as a connection.
-      options.engine.server.emit('connection', Object.assign(channel, socketMethods))
+      else options.engine.server.emit('connection', Object.assign(channel, socketMethods))
     })
     if (options.forwardPort !== undefined)
       client.on('tcpip', (accept, reject, { destPort }) => {
@@ -81,7 +83,7 @@ export async function startSshServer(options: {
     })
   })
   const sockets: net.Socket[] = []
-  const server = net.createServer((socket) => {
+  const server = net.createServer({ noDelay: true }, (socket) => {
     sockets.push(socket)
     ssh.injectSocket(socket)
   })

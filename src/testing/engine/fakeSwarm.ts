@@ -172,10 +172,19 @@ export class FakeSwarm extends FakeEngine {
 
   #listTasks(query: URLSearchParams): RawTaskObject[] {
     // The `_up-to-date` filter is accepted but ignored, because the fake tasks have no spec to compare.
-    const filters = readFilters(query.get('filters'), ['service', 'node', 'desired-state', '_up-to-date'])
+    const filters = readFilters(query.get('filters'), [
+      'service',
+      'name',
+      'node',
+      'desired-state',
+      '_up-to-date',
+    ])
     return this.tasks.filter(
       (task) =>
         filters.some('service', (id) => id === task.ServiceID) &&
+        filters.some('name', (prefix) =>
+          `${this.services.get(task.ServiceID ?? '')?.Spec.Name}.`.startsWith(prefix),
+        ) &&
         filters.some('node', (id) => id === task.NodeID) &&
         filters.some('desired-state', (state) => state === task.DesiredState),
     )

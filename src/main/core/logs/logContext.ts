@@ -11,7 +11,7 @@ import { listNodes } from '../state/read/nodes.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import { normalizeTask } from '../state/records/taskRecord.ts'
 import { inspectService } from '../state/read/services.ts'
-import { listTasksOf } from '../state/read/tasksByService.ts'
+import { listTasksOf, prefetchStackTasks } from '../state/read/tasksByService.ts'
 import { driverOfService, driverOfTask, type LogDriver } from './logDrivers.ts'
 
 export interface LogService extends Pick<Service, 'id' | 'name' | 'mode' | 'stack'> {
@@ -73,6 +73,7 @@ export async function readLogContext(
   target: LogTarget,
   signal: AbortSignal,
 ): Promise<LogContext> {
+  const getStackTasks = target.kind === 'stack' ? prefetchStackTasks(engine, target.name, signal) : null
   const [allNodes, services] = await Promise.all([
     listNodes(engine, signal),
     target.kind === 'task' ? [target.service] : listTargetServices(engine, target, signal),
@@ -95,7 +96,7 @@ export async function readLogContext(
     return { services, tasks: nodeTasks, nodes }
   }
   if (services.length === 0) throw new AppError('engine.notFound', `${describeRemovedTarget(target)}.`)
-  const tasks = await listTasksOf(engine, services, nodes, signal)
+  const tasks = await (getStackTasks?.(services, nodes) ?? listTasksOf(engine, services, nodes, signal))
   return { services, tasks: [...tasks.values()].flat().filter(hasContainer), nodes }
 }
 

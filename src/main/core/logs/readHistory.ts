@@ -118,7 +118,8 @@ async function* readAndSort(
       for (const line of lines) if (isNew(line)) all.push({ line, stamp: toSortKey(line.at) })
     }
   }
-  await Promise.all(Array.from({ length: Math.min(4, tasks.length) }, worker))
+  // Without forwarding, each request needs one of sshd's sessions.
+  await Promise.all(Array.from({ length: engine.maxSockets === undefined ? 16 : 4 }, worker))
   yield* toFailures(notes)
   if (request.tail === 0) return isTruncated
   all.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))

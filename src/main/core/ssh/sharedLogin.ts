@@ -44,8 +44,9 @@ export class SharedLogin {
       // A Set's iterator also visits the sessions that are added during an await.
       for (const session of this.#sessions) {
         if (!(await request.accepts(session))) continue
-        if ((await attempt.withTimeoutPaused(() => session.isResponding())) && session.acquire())
-          return session
+        const isUp =
+          session.hasJustResponded || (await attempt.withTimeoutPaused(() => session.isResponding()))
+        if (isUp && session.acquire()) return session
       }
       attempt.signal.throwIfAborted()
       if (this.#agentFailure && Date.now() < this.#agentFailure.until) throw this.#agentFailure.error

@@ -24,6 +24,8 @@ interface Chain {
   readonly endpoint: SshEndpoint
   readonly secrets: EndpointSecrets
   readonly deps: TransportDeps
+  /** Opens channels to Docker's socket with a new login. A shell must not, because that can start Docker. */
+  readonly opensDocker?: boolean
 }
 
 /**
@@ -124,6 +126,9 @@ async function connectHop(
     const secret = secrets.hops[hop.index] ?? null
     const login = await logInToHop({ route: hop, secret, connect, shared, deps }, attempt)
     session = new SshSession({ ...login, before: jump.session, forgetLogin: () => shared.retire() })
+    // The system's ssh reports a refused channel only when it is used.
+    if (chain.opensDocker && hop.index === 0 && !login.client.isSystemSsh)
+      session.sockets.prepare(endpoint.socket)
     // sshd responds only after it has run the login scripts. A heartbeat would take that for an outage.
     await raceAbort(session.ping(true), attempt.signal)
     if (session.isClosed) throw new AppError('link.lost', `${name} closed the connection after the login.`)

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream'
 import { CommandSlots } from './commandSlots.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
+import { SpareChannels } from './spareChannels.ts'
 
 interface SessionOptions {
   readonly client: HopClient
@@ -27,6 +28,7 @@ const RECOVERY_TIMEOUT_MS = 5 * 60_000
 const PING_TIMEOUT_MS = 3000
 /** A slower ping is queued behind a transfer. */
 const CONGESTED_AFTER_MS = 1000
+const RECENT_DATA_MS = 2000
 const POLL_INTERVAL_MS = 100
 /** The system's ssh does not report a refused session, so stay below sshd's default of 10. */
 const SYSTEM_SSH_MAX_SESSIONS = 9
@@ -39,6 +41,7 @@ export class SshSession {
   readonly interaction: SessionOptions['interaction']
   readonly forgetLogin: () => void
   readonly slots: CommandSlots
+  readonly sockets: SpareChannels
   /**
    * Whether the server allows forwarding to Unix sockets. Docker requests over a forwarded socket do not count
    * against sshd's MaxSessions limit.
@@ -52,6 +55,8 @@ export class SshSession {
   #isRetired = false
   #closeTimer: NodeJS.Timeout | undefined
   #bytesRead = 0
+  /** From `Date.now()`, which also advances while the computer sleeps. */
+  #readAt = 0
   #congestedBytes = 0
   #pingSentAt = -Infinity
   #pendingPing: { readonly response: Promise<void>; readonly progress: number } | null = null
@@ -63,9 +68,11 @@ export class SshSession {
     this.interaction = interaction
     this.forgetLogin = forgetLogin
     this.slots = new CommandSlots(client.isSystemSsh ? SYSTEM_SSH_MAX_SESSIONS : Infinity)
+    this.sockets = new SpareChannels(client)
     this.#stream = stream
     stream.on('data', ({ length }: Buffer) => {
       this.#bytesRead += length
+      this.#readAt = Date.now()
       // The system's ssh cannot time a ping, so any of its traffic may be the cause of a delay.
       if (client.isSystemSsh || (this.#pendingPing && this.#pingAgeMs > CONGESTED_AFTER_MS))
         this.#congestedBytes += length
@@ -77,6 +84,11 @@ export class SshSession {
   /** Whether reconnecting to this host or one of its jump hosts would involve the user again. */
   get requiresPrompt(): boolean {
     return this.interaction !== null || (this.before?.requiresPrompt ?? false)
+  }
+
+  /** Whether data has just arrived and no caller has failed since, which makes a ping unnecessary. */
+  get hasJustResponded(): boolean {
+    return Math.abs(Date.now() - this.#readAt) < RECENT_DATA_MS
   }
 
   get isClosed(): boolean {
@@ -113,6 +125,7 @@ export class SshSession {
 
   /** Drops a reference. Pass true after a failure, because the caller will probably retry. */
   release(hasFailed = false): void {
+    if (hasFailed) this.#readAt = 0
     this.#refCount -= 1
     if (this.#refCount > 0 || this.#isClosed) return
     // A second factor is valid only until the user disconnects.

@@ -32,8 +32,6 @@ import { UNWATCHED_POLL_MS } from './feed/syncClusterState.ts'
 export interface FeedOptions extends SyncOptions {
   /** Connects to a node, to inspect stopped containers. */
   readonly nodeEngine?: InspectorDeps['nodeEngine']
-  /** True for a CLI command. It reads the state only once, so its polls wait for slow nodes. */
-  readonly isOneShot?: boolean
 }
 
 /**
@@ -93,6 +91,11 @@ export class ClusterFeed {
       options,
     )
     this.#sync.open()
+  }
+
+  /** A command reads the cluster only after this call, because `logs` does not need the state. */
+  demand(): void {
+    this.#sync.demand()
   }
 
   /** An immutable snapshot, replaced on change. */

@@ -29,7 +29,8 @@ export interface Recorder {
   follow(feed: ClusterFeed, engine: () => Engine): () => void
 }
 
-interface HandleOptions extends Required<Pick<FeedOptions, 'isOneShot'>>, Pick<FeedOptions, 'onlyStack'> {
+interface HandleOptions
+  extends Required<Pick<FeedOptions, 'isOneShot' | 'countKnownNodes'>>, Pick<FeedOptions, 'onlyStack'> {
   readonly nodeHost: (nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly histories: ReturnType<typeof savedDataHistories> | null
 }
@@ -66,7 +67,7 @@ export class ClusterHandle {
     /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
-    { isOneShot, onlyStack, nodeHost, histories }: HandleOptions,
+    { isOneShot, onlyStack, countKnownNodes, nodeHost, histories }: HandleOptions,
   ) {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       open: (endpoint, secrets) =>
@@ -85,6 +86,7 @@ export class ClusterHandle {
     this.feed = new ClusterFeed(this.link, deps.log, {
       isOneShot,
       onlyStack,
+      countKnownNodes,
       nodeEngine: async (nodeId, signal) => (await nodeHost(nodeId, signal)).engine(signal),
       wasManager: wasInSwarm,
       ...(recorder === null ? {} : { exitsOf: (swarmId) => recorder.exitsOf(swarmId) }),

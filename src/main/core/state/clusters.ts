@@ -43,6 +43,7 @@ export interface Cluster {
 
 /** Finds the other managers of a swarm, so that a connection can fail over if its saved manager is down. */
 export interface ManagerFinder {
+  known(connectionId: string): readonly unknown[]
   savedName(connectionId: string): string | null
   couldLead(connectionId: string): boolean
   otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null>
@@ -124,6 +125,7 @@ export class Clusters {
     const { link, feed } = this.#getOrOpen(id)
     // Connect only from idle. A failed connection has its own retry schedule or needs user input.
     if (!this.#disconnected.has(id) && link.state.state === 'idle') link.connect()
+    feed.demand()
     return { connection: this.connection(id), feed }
   }
 
@@ -492,6 +494,7 @@ export class Clusters {
       {
         isOneShot: this.#observers.isOneShot === true,
         onlyStack: this.#observers.onlyStack,
+        countKnownNodes: () => this.#managers()?.known(id).length ?? 0,
         nodeHost: async (nodeId, signal) => {
           const host = await this.#managers()?.host(id, nodeId, signal)
           if (host === undefined) throw new AppError('connection.notConnected', 'The node is not connected.')

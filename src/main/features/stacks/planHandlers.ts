@@ -104,8 +104,10 @@ export function stackPlanHandlers({
     signal: AbortSignal,
     ifChanged = false,
   ) => {
-    const { info } = await clusters.get(connectionId).feed.synced(signal)
-    await sharedHistory.sync(connectionId, stack, signal, { ifChanged })
+    const [{ info }] = await Promise.all([
+      clusters.get(connectionId).feed.synced(signal),
+      sharedHistory.sync(connectionId, stack, signal, { ifChanged }),
+    ])
     return stacks.revisions.listAll(info?.swarmId ?? '', stack)
   }
   const readHistory = async (...args: Parameters<typeof readAllRevisions>) =>

@@ -36,7 +36,7 @@ export async function openSsh(
   deps: TransportDeps,
   attempt: Attempt,
 ): Promise<EngineLink> {
-  const ssh = await SshLink.open(endpoint, secrets, deps, attempt)
+  const ssh = await SshLink.open(endpoint, secrets, deps, attempt, true)
   try {
     const link = await connectEngineOverSsh(
       ssh,

@@ -52,13 +52,14 @@ export class SshLink {
     secrets: EndpointSecrets,
     deps: TransportDeps,
     attempt: Attempt,
+    opensDocker = false,
   ): Promise<SshLink> {
     // Imported on first use, so that loading ssh2 does not slow down startup.
     const { openChain } = await import('../../ssh/sshChain.ts')
     const chain = { endpoint, secrets, deps }
     // A test cannot answer prompts, so it has to rely on a session that the user has opened.
     const session = await openChain(
-      chain,
+      { ...chain, opensDocker },
       attempt,
       (each) => !attempt.isTest || each.interaction === 'prompt',
     )
@@ -151,7 +152,7 @@ export class SshLink {
 
   /** Opens a channel to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
   async streamLocal(path: string, signal: AbortSignal): Promise<Channel> {
-    const channel = await this.#session.client.streamLocal(path, this.#untilClosed(signal))
+    const channel = await this.#session.sockets.open(path, this.#untilClosed(signal))
     this.#session.forwardsSockets = true
     return this.#track(channel)
   }

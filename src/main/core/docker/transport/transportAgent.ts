@@ -47,7 +47,7 @@ export class TransportAgent extends http.Agent {
 
   /** @param lenders other agents for the same engine. Quick reads use their sockets if possible. */
   constructor(dial: Dial, maxSockets = Infinity, lenders: Iterable<TransportAgent> = []) {
-    super({ keepAlive: true, maxSockets, maxFreeSockets: 8, scheduling: 'lifo' })
+    super({ keepAlive: true, maxSockets, maxFreeSockets: 16, scheduling: 'lifo' })
     this.#dial = dial
     this.#lenders = lenders
     this.#rationer = Number.isFinite(maxSockets) ? new SocketRationer(this) : null

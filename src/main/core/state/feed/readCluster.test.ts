@@ -15,7 +15,13 @@ test('a command repeats the requests that a dead leader left without a response'
   })
   const stalled = new Set(['/swarm', '/nodes'])
   swarm.intercept = ({ path }) => (stalled.delete(path) ? new Promise(() => {}) : undefined)
-  const deps = { exitsOf: () => new Map(), preview: () => {}, needsAll: () => true, onlyStack: 'shop' }
+  const deps = {
+    exitsOf: () => new Map(),
+    preview: () => {},
+    needsAll: () => true,
+    onlyStack: 'shop',
+    expectedNodes: 1,
+  }
   const { snapshot } = await readCluster(swarm.engine, { ...deps, link: { state: 'idle' } }, stop.signal)
   expect(snapshot.state.nodes.size).toBe(1)
   expect(swarm.urls().filter((url) => url === '/nodes')).toHaveLength(2)

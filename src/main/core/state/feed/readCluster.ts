@@ -2,6 +2,7 @@
 // events. In a large swarm, loading all tasks takes seconds. The services are therefore published first, and
 // the tasks are loaded on demand.
 import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { listTasks } from '../../docker/api/services.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'
 import type { ClusterState } from '../clusterState.ts'
@@ -17,6 +18,7 @@ import {
   listTasksOf,
   MAX_BATCHED_SERVICES,
   findServicesOnNodes,
+  prefetchStackTasks,
   tasksByService,
 } from '../read/tasksByService.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
@@ -37,6 +39,8 @@ export interface SyncDeps {
   readonly needsAll: () => boolean
   /** If set, the stopped tasks of other stacks are not loaded. A plan needs only their running tasks. */
   readonly onlyStack?: string | undefined
+  /** The swarm's last known number of nodes, or null if the host may not be a manager. */
+  readonly expectedNodes?: number | null
 }
 
 /** If the tasks take longer than this to load, the nodes and services are published without waiting. */
@@ -61,26 +65,42 @@ const SERVICES_PER_CHUNK = 500
  */
 export async function readCluster(
   engine: Engine,
-  { link, exitsOf, preview, needsAll, onlyStack }: SyncDeps,
+  { link, exitsOf, preview, needsAll, onlyStack, expectedNodes = null }: SyncDeps,
   signal: AbortSignal,
 ): Promise<SyncResult> {
-  const readLists = () =>
-    Promise.all([listNodes(engine, signal), readServices(engine, signal), listNetworks(engine, signal)])
-  // A command expects a working swarm, so it does not wait for the confirmation.
-  const earlyLists = onlyStack === undefined ? null : readLists()
-  earlyLists?.catch(() => {})
+  const requestLists = (nodeCount: number) => {
+    const lists = Promise.all([
+      listNodes(engine, signal),
+      readServices(engine, signal),
+      listNetworks(engine, signal),
+    ])
+    const stackTasks =
+      onlyStack === undefined
+        ? null
+        : {
+            getOwn: prefetchStackTasks(engine, onlyStack, signal),
+            active: listTasks(engine, signal, {
+              filters: { 'desired-state': ['ready', 'running', 'complete'] },
+            }),
+          }
+    // This request comes last, because it holds its socket until the response is read.
+    const earlyTasks =
+      onlyStack === undefined && nodeCount <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
+    // Prevents an unhandled rejection until the promises are awaited.
+    for (const each of [lists, stackTasks?.active, earlyTasks]) each?.catch(() => {})
+    return { lists, stackTasks, earlyTasks }
+  }
   let attempts = 0
-  const info = await retryIfStalled((each) => {
+  const confirmation = retryIfStalled((each) => {
     attempts += 1
     return readClusterInfo(engine, each)
   }, signal)
+  // Without a quorum, the lists would block the few sockets of a server without forwarding.
+  const isEarly = expectedNodes !== null && (onlyStack !== undefined || engine.maxSockets === undefined)
+  const early = isEarly ? requestLists(expectedNodes) : null
+  const info = await confirmation
   // If the first attempt stalled, the early lists may be waiting for a dead leader too.
-  const lists = (attempts === 1 ? earlyLists : null) ?? readLists()
-  // This request comes last, because it holds its socket until the response is read.
-  const earlyTasks =
-    onlyStack === undefined && info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
-  // Prevents an unhandled rejection until the promise is awaited below.
-  earlyTasks?.catch(() => {})
+  const { lists, stackTasks, earlyTasks } = (attempts === 1 ? early : null) ?? requestLists(info.nodes)
   const [nodes, { services, marks: fingerprints }, networks] = await lists
   const now = Date.now()
   const empty: FeedSnapshot = {
@@ -95,14 +115,12 @@ export async function readCluster(
       if (snapshot.state.services.get(id)?.running !== running) fingerprints.set(id, '')
     return { snapshot, marks: fingerprints }
   }
-  if (onlyStack !== undefined) {
+  if (stackTasks !== null) {
     const { state } = base
     const ownServices = services.filter(({ stack }) => stack === onlyStack)
     const [others, own] = await Promise.all([
-      requestAllTasks(engine, signal, { 'desired-state': ['ready', 'running', 'complete'] }).then((active) =>
-        tasksByService(active, state.services, state.nodes),
-      ),
-      listTasksOf(engine, ownServices, state.nodes, signal),
+      stackTasks.active.then((active) => tasksByService([active], state.services, state.nodes)),
+      stackTasks.getOwn(ownServices, state.nodes),
     ])
     return toResult(await runInSlices(withAllTasks(base, new Map([...others, ...own]), now)))
   }

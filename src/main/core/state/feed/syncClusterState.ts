@@ -62,6 +62,7 @@ export interface SyncClusterStateDeps {
   hasSubscribers(): boolean
   /** See `SyncDeps`. */
   readonly onlyStack: string | undefined
+  readonly expectedNodes: number | null
   /** Whether every node that is up reports its container events. */
   followsAllNodes(): boolean
   /** Whether all tasks must be loaded. If false, a large swarm can skip the tasks of its stable services. */

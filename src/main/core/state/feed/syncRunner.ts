@@ -31,6 +31,10 @@ export interface SyncOptions {
   readonly onlyStack?: string | undefined
   /** Whether the connection reached a swarm the last time Swarmdeck ran. */
   readonly wasManager?: boolean
+  /** The number of nodes that the swarm had when it was last read. */
+  readonly countKnownNodes?: () => number
+  /** True for a CLI command. It reads the state only on demand and once, so its polls wait for slow nodes. */
+  readonly isOneShot?: boolean
   /** Grace period in which a "not a manager" error counts as temporary, because Docker may be restarting. */
   readonly restartMs?: number
   /** Loads the task exits that were recorded before Swarmdeck last quit, by service ID. */
@@ -58,6 +62,7 @@ const MAX_BACKOFF_MS = 10_000
 export class SyncRunner {
   readonly #deps: SyncRunnerDeps
   readonly #options: SyncOptions
+  #isWanted: boolean
   #unsubscribe = (): void => {}
   #controller: AbortController | null = null
   /** The Docker client that the state is read from. It is stored to detect a failover to another manager. */
@@ -76,6 +81,7 @@ export class SyncRunner {
   constructor(deps: SyncRunnerDeps, options: SyncOptions) {
     this.#deps = deps
     this.#options = options
+    this.#isWanted = options.isOneShot !== true
     this.#wasManager = options.wasManager ?? false
   }
 
@@ -108,6 +114,13 @@ export class SyncRunner {
     if (connection.state.state === 'connected') this.#start()
   }
 
+  /** Starts the sync of a command. */
+  demand(): void {
+    if (this.#isWanted) return
+    this.#isWanted = true
+    if (this.#deps.connection.state.state === 'connected') this.#start()
+  }
+
   loadAllTasks(): void {
     if (this.isFullySynced || this.#needsAll) return
     this.#needsAll = true
@@ -136,6 +149,7 @@ export class SyncRunner {
   }
 
   #start(): void {
+    if (!this.#isWanted) return
     this.#controller = new AbortController()
     this.#engine = this.#deps.connection.engine()
     void this.#run(this.#controller.signal)
@@ -209,8 +223,11 @@ export class SyncRunner {
 
   #createSyncDeps(polls: { count: number }): SyncClusterStateDeps {
     const { connection, store, onEvent } = this.#deps
+    const knownNodes = this.#wasManager ? this.#options.countKnownNodes?.() : 0
     return {
       ...this.#deps,
+      // A command expects a working swarm, and waits for all of its tasks.
+      expectedNodes: this.#options.isOneShot ? 1 : knownNodes || null,
       current: () => store.snapshot,
       hasSubscribers: () => store.hasWatchers,
       onlyStack: this.#options.onlyStack,

@@ -4,6 +4,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
+import { listTasks } from '../../docker/api/services.ts'
 import { requestItems } from '../../docker/readRequests.ts'
 import { isNotFound } from '../../docker/notFound.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
@@ -42,6 +43,21 @@ export async function listTasksOf(
       ? await requestAllTasks(engine, signal)
       : inBatches(engine, 'service', [...byId.keys()], signal)
   return await tasksByService(items, byId, nodes)
+}
+
+/**
+ * Requests a stack's tasks before its services are known. The result works like `listTasksOf`.
+ * The filter is the name, because a task lacks the labels that its service got later, as in an adoption.
+ */
+export function prefetchStackTasks(engine: Engine, stack: string, signal: AbortSignal) {
+  const prefix = `${stack}_`
+  const early = listTasks(engine, signal, { filters: { name: [prefix] } })
+  early.catch(() => {})
+  return async (services: readonly ServiceRef[], nodes: Nodes): Promise<Map<string, Task[]>> => {
+    const others = services.filter(({ name }) => !name.startsWith(prefix))
+    const found = await tasksByService([await early], new Map(services.map((each) => [each.id, each])), nodes)
+    return new Map([...found, ...(await listTasksOf(engine, others, nodes, signal))])
+  }
 }
 
 /** Ids of the services that have, or had, a task on these nodes. GET /tasks with filter `node`. */

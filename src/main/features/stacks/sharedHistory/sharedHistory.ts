@@ -275,15 +275,19 @@ export class SwarmHistory implements SharedHistory {
     signal: AbortSignal,
   ): Promise<StackRecords | null> {
     const { clusters, stores } = this.#deps
-    const engine = await clusters.engine(connectionId, signal)
+    await clusters.engine(connectionId, signal)
     const { feed } = clusters.get(connectionId)
-    const swarmId = (await feed.partiallySynced(signal)).info?.swarmId ?? ''
     const followed = this.#followed.get(connectionId)
-    // Mark the stack before the request, so that an event during the request clears the mark.
-    followed?.current.add(key)
     try {
       const prefixes = [RECORD_PREFIX + key, VALUES_PREFIX + key, LOCK_PREFIX + key, DISABLED_NAME]
-      const configs = await listInternalConfigs(engine, prefixes, signal)
+      const list = async () =>
+        listInternalConfigs(await clusters.engine(connectionId, signal), prefixes, signal)
+      // A command does not wait for its first read of the cluster. It follows no events, which may restart with that read.
+      const early = followed === undefined ? list().catch(() => null) : null
+      const swarmId = (await feed.partiallySynced(signal)).info?.swarmId ?? ''
+      // Mark the stack before the request, so that an event during the request clears the mark.
+      followed?.current.add(key)
+      const configs = (await early) ?? (await list())
       const records = parseRecords(configs, RECORD_PREFIX)
       const stack = name ?? records[0]?.stack
       if (stack === undefined) return null
