@@ -5,16 +5,21 @@
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js'
 import { Decrypter, Encrypter, Stanza, type Identity, type Recipient } from 'age-encryption'
 import { randomBytes } from 'node:crypto'
-import * as web from 'node:stream/web'
+import { setImmediate } from 'node:timers/promises'
 import { parentPort, type MessagePort } from 'node:worker_threads'
 import type { KeyRequest } from './scryptKeys.ts'
 
 interface CryptRequest {
   readonly way: 'encrypt' | 'decrypt'
-  readonly data: ReadableStream<Uint8Array>
   /** Responds to a `KeyRequest` with the key. */
   readonly keys: MessagePort
 }
+
+/**
+ * The output since the previous message, or an error. Each message but the last requests one batch of input, or null
+ * at its end. This limits the memory, and costs much less than a message for each of the library's 64 kB chunks.
+ */
+export type CryptOutput = { readonly data: Uint8Array; readonly isLast: boolean } | string
 
 /** The default of the `age` tool. */
 const WORK_FACTOR = 18
@@ -26,19 +31,41 @@ const WRAPPED_KEY_BYTES = 32
 const port = parentPort
 if (port === null) throw new Error('ageWorker must run in a worker thread.')
 
-// Keep this listener attached. Otherwise, the worker would exit before it has processed the whole stream.
-port.on('message', (request: CryptRequest) => void handleRequest(request))
+const output: Uint8Array[] = []
+
+port.once('message', (request: CryptRequest) => {
+  handleRequest(request).catch((error: unknown) => port.postMessage(String(error), []))
+})
+// Without a listener, the worker would exit before it has processed the whole stream.
+port.on('message', () => {})
 
 async function handleRequest(request: CryptRequest): Promise<void> {
-  try {
-    const result = web.ReadableStream.from(await crypt(request))
-    port?.postMessage(result, [result])
-  } catch (error) {
-    port?.postMessage(String(error), [])
-  }
+  const input = new ReadableStream<Uint8Array>({ pull: requestInput }, { highWaterMark: 0 })
+  for await (const chunk of await crypt(request, input)) output.push(chunk)
+  sendOutput(true)
 }
 
-function crypt({ way, data, keys }: CryptRequest): Promise<ReadableStream<Uint8Array>> {
+async function requestInput(input: ReadableStreamDefaultController<Uint8Array>): Promise<void> {
+  // Let the library finish the previous batch, so that its output does not wait for more input.
+  await setImmediate()
+  sendOutput(false)
+  const batch = await new Promise<Uint8Array | null>((resolve) => port?.once('message', resolve))
+  if (batch === null) input.close()
+  else input.enqueue(batch)
+}
+
+function sendOutput(isLast: boolean): void {
+  // `Buffer.concat` may return a part of Node's shared pool, which cannot be transferred.
+  const data = Buffer.allocUnsafeSlow(output.reduce((sum, { length }) => sum + length, 0))
+  let offset = 0
+  for (const chunk of output.splice(0)) {
+    data.set(chunk, offset)
+    offset += chunk.length
+  }
+  port?.postMessage({ data, isLast } satisfies CryptOutput, [data.buffer])
+}
+
+function crypt({ way, keys }: CryptRequest, data: ReadableStream<Uint8Array>) {
   if (way === 'encrypt') {
     const encrypter = new Encrypter()
     encrypter.addRecipient(createRecipient(keys))

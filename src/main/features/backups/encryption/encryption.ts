@@ -1,12 +1,12 @@
 // Encrypts and decrypts backups in the format of the `age` tool, so users can also read them with `age -d`.
-// Encryption runs in a worker thread, because it takes about 10 s of CPU time per gigabyte.
+// Encryption runs in a worker thread, because it takes about 7 s of CPU time per gigabyte.
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { ReadableStream } from 'node:stream/web'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../../shared/util/raceAgainst.ts'
 import { resolveWorkerFile } from '../../../core/platform/resolveWorkerFile.ts'
-import { StreamMonitor } from '../../../core/transfer/compression.ts'
+import { batchChunks, StreamMonitor } from '../../../core/transfer/compression.ts'
+import type { CryptOutput } from './ageWorker.ts'
 import { cryptDemoData, DEMO_PASSPHRASE } from './demoEncryption.ts'
 import { deriveKey, type KeyRequest } from './scryptKeys.ts'
 
@@ -47,27 +47,28 @@ export async function* cryptStream(
     )
   })
   const monitor = new StreamMonitor()
-  const chunks = monitor.tap(data)
-  const copyChunks = async function* (): AsyncGenerator<Uint8Array> {
-    // If a chunk is a view of a larger buffer, copy it to its own buffer. Sending the view to the worker would
-    // copy the whole underlying buffer.
-    for await (const chunk of chunks)
-      yield chunk.length === chunk.buffer.byteLength ? chunk : new Uint8Array(chunk)
+  const batches = batchChunks(monitor.tap(data))
+  // Reading one batch ahead keeps both threads busy. After an error, the worker must never see the end of the input.
+  let nextBatch = batches.next().catch(stop)
+  const sendInput = async (): Promise<void> => {
+    const result = await nextBatch
+    if (!result) return
+    nextBatch = batches.next().catch(stop)
+    // Transfer a copy, because the source may still use its buffer.
+    const batch = result.done ? null : new Uint8Array(result.value)
+    thread.postMessage(batch, batch === null ? [] : [batch.buffer])
   }
-  const copied = copyChunks()
+  const outputs = new ReadableStream<CryptOutput>({
+    start: (queue) => void thread.on('message', (output: CryptOutput) => queue.enqueue(output)),
+  }).getReader()
   try {
-    const input = ReadableStream.from(copied)
-    thread.postMessage({ way: direction, data: input, keys: workerKeys }, [input, workerKeys])
-    const response = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
-      thread.once('message', resolve),
-    )
-    const result = await whileRunning(response)
-    if (typeof result === 'string') throw new Error(result)
-    const reader = result.getReader()
+    thread.postMessage({ way: direction, keys: workerKeys }, [workerKeys])
     for (;;) {
-      const { done, value } = await whileRunning(reader.read())
-      if (done) return
-      yield value
+      const { value: output } = await whileRunning(outputs.read())
+      if (typeof output !== 'object') throw new Error(output)
+      if (!output.isLast) void sendInput()
+      if (output.data.length > 0) yield output.data
+      if (output.isLast) return
     }
   } catch (error) {
     signal.throwIfAborted()
@@ -78,7 +79,6 @@ export async function* cryptStream(
     signal.removeEventListener('abort', stop)
     keys.close()
     await thread.terminate()
-    // Close the input stream here, because the terminated worker can no longer cancel it.
-    copied.return(undefined).catch(() => {})
+    batches.return(undefined).catch(() => {})
   }
 }
