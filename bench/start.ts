@@ -1,20 +1,18 @@
 // Measures the time from launching the desktop app until it shows the demo's overview page. The baseline is
 // an empty Electron window. Runs only on Linux.
 // BENCH_BASELINE names another built checkout to compare with. Such a run does not overwrite results/start.md.
-import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
 import { type Folders, createTempFolders, stop } from '../e2e/fixtures/browserHost.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
+import { paintTime } from './helpers/start/paintTime.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 
 /** The delay between the first paint and measuring memory, so that startup work can finish. */
 const SETTLE_MS = 5000
-const START_TIMEOUT_MS = 60_000
 /** The unit of the times in /proc/PID/stat. */
 const CLOCK_TICK_MS = 10
 
@@ -99,18 +97,6 @@ async function measureStart(session: DesktopSession, { args }: Program, folders:
   } finally {
     await stop(child, 30_000)
   }
-}
-
-async function paintTime(child: ChildProcessWithoutNullStreams): Promise<number> {
-  let errors = ''
-  child.stderr.on('data', (chunk: Buffer) => (errors += chunk.toString()))
-  for await (const line of createInterface({
-    input: child.stdout,
-    signal: AbortSignal.timeout(START_TIMEOUT_MS),
-  })) {
-    if (line.startsWith('painted ')) return Number(line.slice('painted '.length))
-  }
-  throw new Error(`The window did not show the content that reportPaint.cjs waits for.\n${errors}`)
 }
 
 /** Empty if the process has exited or the file is not readable. */

@@ -1,4 +1,5 @@
 // Drives the Electron window without Playwright, whose focus emulation keeps a minimized page visible.
+import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -12,6 +13,7 @@ const response = z.object({ value: z.unknown().optional(), error: z.string().opt
 export interface DesktopWindow {
   /** Evaluates an expression in the page until it is true. */
   waitFor(expression: string): Promise<void>
+  evaluate(expression: string): Promise<unknown>
   open(route: string): Promise<void>
   setMinimized(isMinimized: boolean): Promise<void>
 }
@@ -30,6 +32,18 @@ export async function withWindow(
     ['-r', driver, session.appDir, ...flags],
     folders,
   )
+  try {
+    const window = driveWindow(electron)
+    await window.waitFor(`document.querySelector('main') !== null`)
+    await work(window)
+  } finally {
+    await stop(electron)
+    await session.close()
+  }
+}
+
+/** @param electron must have loaded windowDriver.cjs */
+export function driveWindow(electron: ChildProcessWithoutNullStreams): DesktopWindow {
   electron.stderr.resume()
   // An exit is reported when stdout ends.
   electron.stdin.on('error', () => {})
@@ -57,18 +71,17 @@ export async function withWindow(
       await pause(50)
     }
   }
-  try {
-    await waitFor(`document.querySelector('main') !== null`)
-    await work({
-      waitFor,
-      open: async (route) => void (await send({ script: `location.hash = ${JSON.stringify(route)}` })),
-      async setMinimized(isMinimized) {
-        await send({ call: isMinimized ? 'minimize' : 'restore', script: 'null' })
-        await waitFor(`document.hidden === ${isMinimized}`)
-      },
-    })
-  } finally {
-    await stop(electron)
-    await session.close()
+  return {
+    waitFor,
+    async evaluate(script) {
+      const { value, error } = await send({ script })
+      if (error !== undefined) throw new Error(error)
+      return value
+    },
+    open: async (route) => void (await send({ script: `location.hash = ${JSON.stringify(route)}` })),
+    async setMinimized(isMinimized) {
+      await send({ call: isMinimized ? 'minimize' : 'restore', script: 'null' })
+      await waitFor(`document.hidden === ${isMinimized}`)
+    },
   }
 }

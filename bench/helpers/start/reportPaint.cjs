@@ -2,8 +2,11 @@
 // connection would slow the start down, so the page reports Chromium's own presentation time.
 const { app } = require('electron')
 
-/** Runs in the page. */
-async function waitForPaint() {
+/**
+ * Runs in the page.
+ * @param {string[]} panels the titles of Overview's panels that must have rows
+ */
+async function waitForPaint(panels) {
   /** @returns {Promise<number>} */
   const timeOf = (type, name) =>
     new Promise((resolve) => {
@@ -18,7 +21,7 @@ async function waitForPaint() {
     [...document.querySelectorAll('[data-page$="/overview"] section')].some(
       (panel) => panel.querySelector('h2')?.textContent === title && panel.querySelector('li') !== null,
     )
-  const isComplete = () => ['Nodes', 'Latest activity'].every(hasRows)
+  const isComplete = () => panels.every(hasRows)
   await new Promise((resolve) => {
     const observer = new MutationObserver(check)
     function check() {
@@ -34,9 +37,12 @@ async function waitForPaint() {
   return timeOf('element', 'text-paint')
 }
 
+// A real swarm may have no activity.
+const panels = process.argv.includes('--demo') ? ['Nodes', 'Latest activity'] : ['Nodes']
+
 app.once('browser-window-created', (_event, { webContents }) => {
   webContents.once('dom-ready', () => {
-    webContents.mainFrame.executeJavaScript(`(${waitForPaint.toString()})()`).then(
+    webContents.mainFrame.executeJavaScript(`(${waitForPaint.toString()})(${JSON.stringify(panels)})`).then(
       (time) => console.log(`painted ${String(time)}`),
       (error) => console.error(error),
     )
