@@ -31,15 +31,32 @@ const scopeMantineReset = {
 }
 
 /**
- * Replaces dockerode's BuildKit and SSH modules with stubs, because Swarmdeck does not use them. Without the
+ * Replaces dockerode's BuildKit, SSH and tar modules with stubs, because Swarmdeck does not use them. Without the
  * stubs, importing dockerode would also load gRPC and ssh2. With the stubs, ssh2 loads only when other code
  * needs it.
  */
 const withoutUnusedDockerodeModules = {
   name: 'without-unused-dockerode-modules',
   load: {
-    filter: { id: /\/node_modules\/(dockerode\/lib\/(session|buildkit)|docker-modem\/lib\/ssh)\.js$/ },
+    filter: {
+      id: /\/node_modules\/(dockerode\/lib\/(session|buildkit)|docker-modem\/lib\/ssh|tar-fs\/index)\.js$/,
+    },
     handler: () => "module.exports = () => { throw new Error('This part of dockerode is not bundled.') }",
+  },
+}
+
+/** Importing `node:http` reads its `WebSocket` property, which loads all of Node's fetch. That takes 40 ms. */
+const httpWithoutFetch: Plugin = {
+  name: 'http-without-fetch',
+  transform: {
+    filter: { id: /\/src\/main\//, code: 'node:http' },
+    handler: (code) => ({
+      code: code.replace(
+        /^import (http|\{ createServer \}) from "node:http"/m,
+        "const $1 = process.getBuiltinModule('node:http')",
+      ),
+      map: null,
+    }),
   },
 }
 
@@ -90,7 +107,7 @@ export const threads = {
 
 export default defineConfig({
   main: {
-    plugins: [withoutUnusedDockerodeModules, buildId],
+    plugins: [withoutUnusedDockerodeModules, httpWithoutFetch, buildId],
     build: {
       minify: true,
       sourcemap: true,
@@ -100,6 +117,12 @@ export default defineConfig({
       rollupOptions: {
         // ssh2's native addons are optional.
         external: [/\.node$/],
+        // Importing one name from a feature's `index.ts` must not load the whole feature. Two files have side effects.
+        treeshake: {
+          moduleSideEffects: [
+            { test: /\/src\/(main|shared)\/(?!errors\.ts|.*\/v8MemoryFlags\.ts)/, sideEffects: false },
+          ],
+        },
         input: {
           cli: fromRoot('src/cli/index.ts'),
           index: fromRoot('src/main/index.ts'),

@@ -1,6 +1,5 @@
 // Creates all features in dependency order and combines them into the backend. The desktop app and the
 // browser host both use this backend.
-import net from 'node:net'
 import { contract, type Caller, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/state/alert.ts'
 import type { Volume } from '../shared/model/data/volume.ts'
@@ -9,7 +8,7 @@ import type { RunAction } from './core/actions/acceptedAction.ts'
 import type { ActionTable } from './core/actions/defineAction.ts'
 import type { GetTools } from './core/actions/actionTools.ts'
 import { openCore, type Core } from './core/core.ts'
-import { SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
+import { CLOSE_TIMEOUT_MS, SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
 import { socketOf } from './core/dockerEndpoints/endpoint.ts'
 import { combineFeatures } from './core/feature.ts'
 import { watchStatus, type AppStatus } from './core/jobs/appStatus.ts'
@@ -101,7 +100,6 @@ export interface CloseResult {
   readonly unfinished: readonly string[]
 }
 
-const CLOSE_TIMEOUT_MS = 1800
 /**
  * How often to connect to all saved clusters. Repeating this picks up clusters that another process has
  * added.
@@ -117,8 +115,6 @@ interface AllFeatures extends Pick<ClusterObservers, 'recorder'> {
 
 /** Opens the database in `deps.dataDir`. Throws AppError `store.failed` if the database cannot be opened. */
 export async function createApp(deps: AppDeps): Promise<App> {
-  // Node.js abandons each address of a server but the last after 250 ms, which is too short for a distant one.
-  net.setDefaultAutoSelectFamilyAttemptTimeout(2000)
   // Features are created in dependency order. These three bindings break the remaining cycles.
   // An action can use the tools of any feature, and several features follow each cluster that the core opens.
   const all = lateBinding<AllFeatures>('all features')

@@ -7,7 +7,7 @@ import { capitalize, joinNames, toSentence } from '../../shared/text/strings.ts'
 import { findService } from './findServices.ts'
 import { formatFinding } from './formatPlan.ts'
 import { enterRawMode, RESET_MODES } from './rawMode.ts'
-import type { Session } from './session.ts'
+import type { ReaderSession } from './session.ts'
 import { INTERRUPTED_EXIT_CODE } from './terminal.ts'
 
 /** The exit code that a shell reports for SIGPIPE. */
@@ -15,7 +15,7 @@ const CLOSED_OUTPUT_EXIT_CODE = 141
 const KILLED_EXIT_CODE = 137
 
 /** Returns the command's exit code. */
-export async function exec(session: Session): Promise<number> {
+export async function exec(session: ReaderSession): Promise<number> {
   const { client, connectionId, options, startDeadline } = session
   const { id, name, desired } = await findService(session)
   const all = await client.services.tasks({ connectionId, service: id }, { signal: startDeadline() })
@@ -47,7 +47,7 @@ export async function exec(session: Session): Promise<number> {
 }
 
 /** Throws AppError `input.invalid`. */
-export function parseCommandInput({ options, terminal }: Session, command: readonly string[]) {
+export function parseCommandInput({ options, terminal }: ReaderSession, command: readonly string[]) {
   const parsed = commandInput.safeParse({ command, user: options.user, workdir: options.workdir })
   if (!parsed.success)
     throw new AppError('input.invalid', AppError.fromZod(parsed.error).message, {
@@ -61,7 +61,11 @@ export function parseCommandInput({ options, terminal }: Session, command: reado
 }
 
 /** Returns the command's exit code. An interrupt, or a failure of a local stream, stops the command. */
-export async function runInTask(session: Session, task: Task, command: readonly string[]): Promise<number> {
+export async function runInTask(
+  session: ReaderSession,
+  task: Task,
+  command: readonly string[],
+): Promise<number> {
   const { options, terminal, connectionId } = session
   const { stdin, stdout } = terminal
   const hasTty = options.wantsTty && stdin.isTTY === true && stdout.isTTY === true

@@ -2,13 +2,13 @@
 import { AppError } from '../../shared/errors.ts'
 import type { Service } from '../../shared/model/swarm/service.ts'
 import { joinNames } from '../../shared/text/strings.ts'
-import type { Session } from './session.ts'
+import type { ReaderSession } from './session.ts'
 
 /** The name in the Compose file. */
 export const toShortName = (name: string, stack: string): string =>
   name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name
 
-export async function findService(session: Session): Promise<Service> {
+export async function findService(session: ReaderSession): Promise<Service> {
   const [service] = await findServices(session)
   if (service === undefined)
     throw new AppError('engine.notFound', `${session.options.stack} has no services.`)
@@ -21,7 +21,7 @@ export async function findServices({
   connectionId,
   options,
   startDeadline,
-}: Session): Promise<Service[]> {
+}: ReaderSession): Promise<Service[]> {
   const { stack, services: names } = options
   const { members } = await client.stacks.get({ connectionId, stack }, { signal: startDeadline() })
   if (names.length === 0) return members

@@ -2,11 +2,11 @@
 import { truncationMarker, type LogLine } from '../../shared/model/containers/logLine.ts'
 import type { Task } from '../../shared/model/swarm/task.ts'
 import { findServices, toShortName } from './findServices.ts'
-import type { Session } from './session.ts'
+import type { ReaderSession } from './session.ts'
 import { INTERRUPTED_EXIT_CODE, sanitize } from './terminal.ts'
 
 /** Returns the exit code. */
-export async function showLogs(session: Session): Promise<number> {
+export async function showLogs(session: ReaderSession): Promise<number> {
   const { client, connectionId, options, terminal } = session
   const { stack, follow, tail, since, index } = options
   // A stack's log also follows the services that a deploy adds.

@@ -7,18 +7,18 @@ import { findRoutes } from '../../shared/network/siteCheckUrls.ts'
 import { listRunningImages } from '../../shared/swarm/runningImages.ts'
 import { findServices, toShortName } from './findServices.ts'
 import type { Report } from './report.ts'
-import type { Session } from './session.ts'
+import type { ReaderSession } from './session.ts'
 import { formatImages, formatReason } from './status.ts'
 import { formatTable } from './terminal.ts'
 
 /** Returns the state that the session has already read. */
-async function readState({ client, connectionId }: Session, call: { readonly signal: AbortSignal }) {
+async function readState({ client, connectionId }: ReaderSession, call: { readonly signal: AbortSignal }) {
   for await (const change of client.cluster.watch({ connectionId }, call)) return change
   throw new AppError('cancelled', 'The command was canceled.')
 }
 
 /** Returns the exit code, which is 0 also if a service is down. */
-export async function listServices(session: Session, report: Report): Promise<number> {
+export async function listServices(session: ReaderSession, report: Report): Promise<number> {
   const { client, connectionId, options, terminal } = session
   const { stack } = options
   const call = { signal: session.startDeadline() }

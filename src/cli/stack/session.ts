@@ -2,13 +2,13 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { createApp, type App } from '../../main/app.ts'
+import type { AppDeps } from '../../main/core/deps.ts'
 import { defaultDataDir } from '../../main/core/platform/dataDir.ts'
 import { osUser } from '../../main/core/platform/osUser.ts'
 import { sessionSecrets } from '../../main/core/store/keychain.ts'
 import { keyFileSecrets } from '../../main/core/store/keyFile.ts'
 import { version } from '../../main/core/version.ts'
-import { contract, type Client } from '../../shared/contract/index.ts'
+import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
@@ -19,25 +19,59 @@ import type { Options } from './options.ts'
 import { readInputFile } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
 
-export interface Session {
-  readonly client: Client
-  readonly runInTask: ReturnType<App['createTaskRunner']>
-  readonly withOneOffTask: ReturnType<App['createOneOffRunner']>
-  readonly findContainerFiles: App['findContainerFiles']
+/** What a command that changes nothing in the swarm needs. */
+export interface ReaderSession extends Awaited<ReturnType<typeof startReader>>, SessionContext {}
+
+export interface Session extends Awaited<ReturnType<typeof startApp>>, SessionContext {
+  /** The notes of the project's last revision. */
+  readonly seenNotes?: readonly string[] | undefined
+}
+
+interface SessionContext {
   readonly connectionId: string
   readonly address: string
   readonly options: Options
   readonly terminal: Terminal
-  /** The notes of the project's last revision. */
-  readonly seenNotes?: readonly string[] | undefined
   /** Returns a signal that aborts after `--timeout`, or on Ctrl+C. */
   readonly startDeadline: () => AbortSignal
 }
 
-export async function withSession<T>(
+async function startReader(deps: AppDeps, caller: Caller) {
+  const { createReaderApp, readerContract } = await import('../../main/readerApp.ts')
+  const { handlers, createTaskRunner, findContainerFiles, close } = await createReaderApp(deps)
+  const client = localClient(readerContract, handlers, caller)
+  return { client, runInTask: createTaskRunner(caller), findContainerFiles, close }
+}
+
+async function startApp(deps: AppDeps, caller: Caller) {
+  const { contract } = await import('../../shared/contract/index.ts')
+  const app = await (await import('../../main/app.ts')).createApp(deps)
+  return {
+    client: localClient(contract, app.handlers, caller),
+    runInTask: app.createTaskRunner(caller),
+    withOneOffTask: app.createOneOffRunner(caller),
+    findContainerFiles: app.findContainerFiles,
+    close: () => app.close(),
+  }
+}
+
+export const withReaderSession = <T>(
+  options: Options,
+  terminal: Terminal,
+  work: (session: ReaderSession) => Promise<T>,
+) => withBackend(startReader, options, terminal, work)
+
+export const withSession = <T>(
   options: Options,
   terminal: Terminal,
   work: (session: Session) => Promise<T>,
+) => withBackend(startApp, options, terminal, work)
+
+async function withBackend<Backend extends Pick<ReaderSession, 'client' | 'close'>, T>(
+  start: (deps: AppDeps, caller: Caller) => Promise<Backend>,
+  options: Options,
+  terminal: Terminal,
+  work: (session: Backend & SessionContext) => Promise<T>,
 ): Promise<T> {
   const { env, homeDir, cwd } = terminal
   const { platform } = process
@@ -46,14 +80,14 @@ export async function withSession<T>(
   const dataDir = tempDir ?? resolve(cwd, options.dataDir ?? defaultDataDir({ platform, homeDir, env }))
   if (!existsSync(dataDir)) throw clusterNotFoundError(options, [])
   const user = osUser(env)
-  let app: App | undefined
+  let backend: Backend | undefined
   let timeout: AbortSignal | undefined
   const startDeadline = () => {
     timeout = AbortSignal.timeout(options.timeoutMs)
     return AbortSignal.any([terminal.interrupt, timeout])
   }
   try {
-    app = await createApp({
+    const deps: AppDeps = {
       host: 'browser',
       version,
       dataDir,
@@ -69,18 +103,13 @@ export async function withSession<T>(
       onlyStack: options.verb === 'status' ? undefined : options.stack || undefined,
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
-    })
-    const caller = identifyCaller(user, env)
-    const client = localClient(contract, app.handlers, caller)
-    const runners = {
-      runInTask: app.createTaskRunner(caller),
-      withOneOffTask: app.createOneOffRunner(caller),
-      findContainerFiles: app.findContainerFiles,
     }
+    backend = await start(deps, identifyCaller(user, env))
+    const { client } = backend
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })
       : findCluster(options, await client.connections.list())
-    return await work({ client, ...runners, connectionId: id, address, options, terminal, startDeadline })
+    return await work({ ...backend, connectionId: id, address, options, terminal, startDeadline })
   } catch (error) {
     if (!(error instanceof AppError)) throw error
     if (error.code === 'cancelled' && timeout?.aborted && !terminal.interrupt.aborted)
@@ -89,7 +118,7 @@ export async function withSession<T>(
       })
     throw withConnectionHint(error, endpoint === null)
   } finally {
-    terminal.err(...((await app?.close())?.unfinished ?? []))
+    terminal.err(...((await backend?.close())?.unfinished ?? []))
     if (tempDir !== null) rmSync(tempDir, { recursive: true, force: true })
   }
 }

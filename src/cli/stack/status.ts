@@ -7,7 +7,7 @@ import { isUpdateSettled, listRunningImages } from '../../shared/swarm/runningIm
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
 import { formatAdvice } from './formatAdvice.ts'
 import type { Report } from './report.ts'
-import type { Session } from './session.ts'
+import type { ReaderSession } from './session.ts'
 
 const colors = { healthy: 'green', degraded: 'yellow', critical: 'red' } as const
 
@@ -27,7 +27,7 @@ const toReason = ({ url, status, cause, text, hint, record }: SiteCheck & { url:
 })
 
 /** Returns the exit code. */
-export async function showStatus(session: Session, report: Report): Promise<number> {
+export async function showStatus(session: ReaderSession, report: Report): Promise<number> {
   const { client, connectionId, terminal } = session
   const { stack } = session.options
   const call = { signal: session.startDeadline() }

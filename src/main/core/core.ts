@@ -1,4 +1,5 @@
 // The services that every feature builds on: the store, the connections and the cluster state.
+import net from 'node:net'
 import { hasTourSize } from '../../demo/tour.ts'
 import type { Caller } from '../../shared/contract/index.ts'
 import type { AppDeps } from './deps.ts'
@@ -36,6 +37,8 @@ export async function openCore(
   deps: AppDeps,
   observers: ClusterObservers,
 ): Promise<Core & { close(): Promise<unknown> }> {
+  // Node.js abandons each address of a server but the last after 250 ms, which is too short for a distant one.
+  net.setDefaultAutoSelectFamilyAttemptTimeout(2000)
   const store = await openStore(deps)
   const isOnline = deps.isOnline ?? (() => true)
   const wake = new WakeDetector(isOnline, deps.log)

@@ -85,3 +85,5 @@ export interface AppDeps {
     readonly intervalMs?: number
   }
 }
+/** The time for closing streams and connections, after the operations have stopped. */
+export const CLOSE_TIMEOUT_MS = 1800

@@ -21,9 +21,7 @@ import { clusterHandlers } from '../features/activity/handlers.ts'
 import { logsHandlers } from '../features/logs/handlers.ts'
 import { nodesHandlers } from '../features/nodes/handlers.ts'
 import { servicesHandlers } from '../features/services/handlers.ts'
-import { stacksHandlers } from '../features/stacks/handlers.ts'
-import { stub } from '../../testing/stub.ts'
-import type { StackFileHandlers } from '../features/stacks/fileHandlers.ts'
+import { stackListHandlers } from '../features/stacks/stackReader.ts'
 
 const connectionId = 'c1'
 let fake: FakeEngine
@@ -120,13 +118,9 @@ describe('the read handlers', () => {
     const webQuery = { connectionId, service: 'read_web' }
     expect(await servicesHandlers(clusters).get(webQuery, context())).toMatchObject({ name: 'read_web' })
     expect(await servicesHandlers(clusters).inspect(webQuery, context())).toHaveProperty('Spec.TaskTemplate')
-    const files = stub<StackFileHandlers>({})
-    expect(
-      await stacksHandlers(clusters, files, { isEnabled: async () => true }).list(
-        { connectionId },
-        context(),
-      ),
-    ).toMatchObject([{ name: 'readst', services: 1, networks: ['read_net'] }])
+    expect(await stackListHandlers(clusters).list({ connectionId }, context())).toMatchObject([
+      { name: 'readst', services: 1, networks: ['read_net'] },
+    ])
     expect(await createClusterHandlers().networks({ connectionId }, context())).toHaveLength(networks.length)
   })
 

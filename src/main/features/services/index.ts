@@ -3,6 +3,7 @@ import type { Core } from '../../core/core.ts'
 import { servicesHandlers } from './handlers.ts'
 import { serviceActions } from './actions.ts'
 
+export { servicesHandlers }
 export { planHostFolders, type HostFolderPlan } from './planHostFolders.ts'
 export { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from '../../core/compose/canonicalizeSpec.ts'

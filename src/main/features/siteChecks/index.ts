@@ -40,7 +40,8 @@ const CHECKS_OFF = 'Site checks are off'
 export type CheckApp = ReturnType<typeof createSiteChecksFeature>['checkApp']
 export type CheckDomain = ReturnType<typeof createSiteChecksFeature>['checkDomain']
 
-export function createSiteChecksFeature(core: Core, getTools: GetTools) {
+/** @param getTools null in a process that deploys nothing */
+export function createSiteChecksFeature(core: Core, getTools: GetTools | null) {
   const { deps, store, clusters, work } = core
   const intervalMs = deps.siteChecks?.intervalMs ?? CHECK_INTERVAL_MS
   const usesNetwork = deps.siteChecks !== undefined && deps.env['SWARMDECK_SITE_CHECKS'] !== 'off'
@@ -172,9 +173,10 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
       isReachable: (stop) => isReachable(id, stop),
       isExpectedUp: (site) => monitorOf(id).isExpectedUp(site),
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
-      prepareRollback: shouldRollBack(deploy, caller)
-        ? (services) => prepareRollback(services, cluster, getTools(connection, caller), signal)
-        : null,
+      prepareRollback:
+        getTools && shouldRollBack(deploy, caller)
+          ? (services) => prepareRollback(services, cluster, getTools(connection, caller), signal)
+          : null,
     }
     return withNewDomains(await guardDeploy(guardDeps, signal), newDomains, {
       ...guardDeps,

@@ -18,33 +18,31 @@ import { hasStackServices } from './autoDeploy/planLatestCommit.ts'
 import { hasOlderFiles } from './revisions/restoredFiles.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
 import { describeRevisions } from './revisions/describeRevisions.ts'
-import { findRevisionOwners, listStackRepositories, revisionTable } from './revisions/revisionTable.ts'
+import { findRevisionOwners, listStackRepositories } from './revisions/revisionTable.ts'
 import { Catalogs } from './templates/catalogs.ts'
 import { templatesHandlers } from './templates/handlers.ts'
 import { createTemplateLibrary } from './templates/templateLibrary.ts'
 import type { StackTools } from './plan/stackTools.ts'
-import { createFingerprintStore, createVariableStore } from './revisions/variableStore.ts'
 import { lastReadFromGit } from '../../../shared/model/swarm/stack.ts'
 import { toStackResources } from '../../../shared/access/stackScope.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import type { StackActionTools } from './plan/stackActionTools.ts'
 import { stackActions } from './actions.ts'
-import { SwarmHistory } from './sharedHistory/sharedHistory.ts'
+import { createStackReader } from './stackReader.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevision.ts'
-import { watchUnfinishedDeploys } from './sharedHistory/unfinishedDeploys.ts'
 import type { PrepareReplacement } from './plan/replacement.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { planServiceStorage } from './plan/planServiceStorage.ts'
 import { listLeftOutMounts } from './plan/listProjectServices.ts'
 import { syncStacks } from './sharedHistory/syncStacks.ts'
-import { findContainerFiles, watchContainerFiles, type ContainerFilesRequest } from './watchContainerFiles.ts'
+import { watchContainerFiles } from './watchContainerFiles.ts'
 import { listKeptImages } from './sharedHistory/keptImages.ts'
 import { isLocalImage } from '../../../shared/apps/localImages.ts'
 
 export { listLinkedNodes, readNodeImages } from './build/locateImages.ts'
-export { hasStackServices }
+export { createStackReader, hasStackServices }
 export type { FailedDeploy } from './revisions/appliedRevision.ts'
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
@@ -91,22 +89,19 @@ const READ_TIMEOUT_MS = 30_000
 const MAINTENANCE_INTERVAL_MS = 10 * 60_000
 
 export function createStacksFeature(
-  { deps, store, clusters, nodeConnections, work, isIsolatedDemo }: Core,
+  core: Core,
   { loginsOf, profiles, scaledByLoad, freeDisk, prepareReplacement, listComposeProjects }: StacksFeatureDeps,
 ) {
+  const { deps, store, clusters, nodeConnections, work, isIsolatedDemo } = core
   const git: GitDeps = {
     env: deps.env,
     fetch: deps.fetch,
     gitLogin: (server) => store.secrets.get(owners.gitServer(server)),
   }
-  const stores = {
-    revisions: revisionTable(store.database),
-    variables: createVariableStore(store.secrets),
-    marks: createFingerprintStore(store.secrets),
-  }
-  const sharedHistory = new SwarmHistory({ clusters, work, stores, log: deps.log })
+  const reader = createStackReader(core)
+  const { sharedHistory } = reader
   const stacks: StackTools = {
-    ...stores,
+    ...reader.tools,
     plans: new PendingPlans(),
     history: sharedHistory,
     images: imageUses(store.database),
@@ -115,7 +110,6 @@ export function createStacksFeature(
     lastLocation: createPinStore(store.database).location,
     git,
     shares: profiles,
-    nodeHost: (id, nodeId, signal) => nodeConnections.host(id, nodeId, signal),
     nodes: (id, stack, query, signal) =>
       inspectNodes(
         clusters.get(id).feed.state,
@@ -187,14 +181,9 @@ export function createStacksFeature(
         : listStackRepositories(store.database).filter((each) => isSameLocalRepository(each.url, url)),
     stacks,
     sharedHistory,
-    findContainerFiles: (request: ContainerFilesRequest, signal: AbortSignal) =>
-      findContainerFiles({ clusters }, stacks, request, signal),
+    findContainerFiles: reader.findContainerFiles,
     followContainerFiles: watchContainerFiles({ clusters, work, deps }, sharedHistory, stacks),
-    unfinishedDeploys: watchUnfinishedDeploys(
-      { clusters, store, work, deps },
-      sharedHistory,
-      stores.revisions,
-    ),
+    unfinishedDeploys: reader.unfinishedDeploys,
     background: (lease: Lease) =>
       startPeriodicJob({
         intervalMs: MAINTENANCE_INTERVAL_MS,
@@ -260,12 +249,13 @@ export function createStacksFeature(
     }),
     handlers: {
       stacks: {
+        ...reader.handlers,
         ...stacksHandlers(clusters, stackFileHandlers(clusters, stacks), sharedHistory),
         ...stackPlanHandlers({
           clusters,
           loginsOf,
           stacks,
-          sharedHistory,
+          reader,
           branches,
           library,
           prepareReplacement,

@@ -35,14 +35,14 @@ import {
 import { describeAuthor } from './deploy/recordDeploy.ts'
 import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from './revisions/viewerSource.ts'
 import type { StackTools } from './plan/stackTools.ts'
-import { describeRevisions, readRevisions } from './revisions/describeRevisions.ts'
+import { describeRevisions } from './revisions/describeRevisions.ts'
 import { assertKeptEnvIsLive } from './plan/keptEnv.ts'
 import { withImages } from './revisions/revisionImages.ts'
 import { findLiveRevisions } from './revisions/runningRevisions.ts'
 import { isNewer, upgradeTemplate } from './templates/upgradeTemplate.ts'
 import type { TemplateLibrary } from './templates/templateLibrary.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
-import type { SwarmHistory } from './sharedHistory/sharedHistory.ts'
+import type { StackReader } from './stackReader.ts'
 import type { PendingPlan } from './plan/pendingPlans.ts'
 import { planServiceStorage } from './plan/planServiceStorage.ts'
 import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
@@ -54,7 +54,7 @@ interface PlanHandlerDeps {
   readonly clusters: Clusters
   readonly loginsOf: (connectionId: string) => RegistryAuthProvider
   readonly stacks: StackTools
-  readonly sharedHistory: SwarmHistory
+  readonly reader: StackReader
   readonly branches: BranchChanges
   readonly library: TemplateLibrary
   readonly prepareReplacement: PrepareReplacement
@@ -74,7 +74,6 @@ export type StackPlanHandlers = Pick<
   | 'newestFiles'
   | 'written'
   | 'removed'
-  | 'revisions'
   | 'watchRevisions'
   | 'revision'
 >
@@ -91,31 +90,14 @@ export function stackPlanHandlers({
   clusters,
   loginsOf,
   stacks,
-  sharedHistory,
+  reader: { sharedHistory, readAllRevisions, listRevisions },
   branches,
   library,
   prepareReplacement,
   listComposeProjects,
 }: PlanHandlerDeps): StackPlanHandlers {
-  /** Includes the revisions whose files are unavailable. */
-  const readAllRevisions = async (
-    connectionId: string,
-    stack: string,
-    signal: AbortSignal,
-    ifChanged = false,
-  ) => {
-    const [{ info }] = await Promise.all([
-      clusters.get(connectionId).feed.synced(signal),
-      sharedHistory.sync(connectionId, stack, signal, { ifChanged }),
-    ])
-    return stacks.revisions.listAll(info?.swarmId ?? '', stack)
-  }
   const readHistory = async (...args: Parameters<typeof readAllRevisions>) =>
     (await readAllRevisions(...args)).filter(({ revision }) => !revision.filesUnavailable)
-  const listRevisions = async (...args: Parameters<typeof readAllRevisions>) => {
-    const [connectionId, , signal] = args
-    return readRevisions(clusters, connectionId, await readAllRevisions(...args), signal)
-  }
   const planRepeatably = async (
     planAgain: Required<PendingPlan>['planAgain'],
     signal: AbortSignal,
@@ -328,7 +310,6 @@ export function stackPlanHandlers({
         .filter(({ stack }) => !live.has(stack))
         .toSorted((a, b) => b.at.localeCompare(a.at))
     },
-    revisions: ({ connectionId, stack }, { signal }) => listRevisions(connectionId, stack, signal),
     async *watchRevisions({ connectionId, stack }, { signal }) {
       const changed = new WakeableTimer()
       const stopListening = sharedHistory.onChange((id, name) => {

@@ -40,7 +40,7 @@ function toContainerFilesFinding(
 /** Sends no request for services without left-out mounts. Call `history.sync` for their stacks first. */
 export async function findContainerFiles(
   { clusters }: Pick<Core, 'clusters'>,
-  { revisions, nodeHost }: StackTools,
+  { revisions, nodeHost }: Pick<StackTools, 'revisions' | 'nodeHost'>,
   { connectionId, services }: ContainerFilesRequest,
   signal: AbortSignal,
 ): Promise<HealthReason[]> {
