@@ -8,6 +8,7 @@ import type { RunAction } from './core/actions/acceptedAction.ts'
 import type { ActionTable } from './core/actions/defineAction.ts'
 import type { GetTools } from './core/actions/actionTools.ts'
 import { openCore, type Core } from './core/core.ts'
+import type { CoreBase } from './core/coreBase.ts'
 import { CLOSE_TIMEOUT_MS, SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
 import { socketOf } from './core/dockerEndpoints/endpoint.ts'
 import { combineFeatures } from './core/feature.ts'
@@ -114,7 +115,7 @@ interface AllFeatures extends Pick<ClusterObservers, 'recorder'> {
 }
 
 /** Opens the database in `deps.dataDir`. Throws AppError `store.failed` if the database cannot be opened. */
-export async function createApp(deps: AppDeps): Promise<App> {
+export async function createApp(deps: AppDeps, base?: CoreBase): Promise<App> {
   // Features are created in dependency order. These three bindings break the remaining cycles.
   // An action can use the tools of any feature, and several features follow each cluster that the core opens.
   const all = lateBinding<AllFeatures>('all features')
@@ -123,10 +124,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
   // The host gets this computer's alert settings, and alerts depend on what the host already sends.
   const lateAlwaysOn = lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn')
 
-  const core = await openCore(deps, {
-    recorder: (id) => (deps.isOneShot ? null : all.get().recorder(id)),
-    goneAddress: findStaleAddress,
-  })
+  const recorderOf = (id: string) => (deps.isOneShot ? null : all.get().recorder(id))
+  const core = await openCore(deps, { recorder: recorderOf, goneAddress: findStaleAddress }, base)
   const { store, clusters, nodeConnections } = core
   const tools: GetTools = (...args) => all.get().tools(...args)
   const previewTools: GetTools = (connection, caller) => ({

@@ -1,17 +1,15 @@
 // The services that every feature builds on: the store, the connections and the cluster state.
-import net from 'node:net'
-import { hasTourSize } from '../../demo/tour.ts'
 import type { Caller } from '../../shared/contract/index.ts'
+import { openCoreBase, type CoreBase } from './coreBase.ts'
 import type { AppDeps } from './deps.ts'
 import { openHost } from './hosts/openHost.ts'
 import type { OpenHost } from './hosts/host.ts'
 import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'
 import { AllNodeConnections } from './nodeConnections/nodeConnectionManager.ts'
 import { connectNodes } from './nodeConnections/connectNodes.ts'
-import { findSavedFingerprints } from './ssh/savedFingerprints.ts'
 import { WorkTracker } from './jobs/runningWork.ts'
-import { openStore, type Store } from './store/store.ts'
-import { WakeDetector } from './jobs/wakeDetector.ts'
+import type { Store } from './store/store.ts'
+import type { WakeDetector } from './jobs/wakeDetector.ts'
 import { Clusters, type ClusterObservers } from './state/clusters.ts'
 import { lateBinding } from './lateBinding.ts'
 import { getSshPool } from './ssh/sshPool.ts'
@@ -36,38 +34,13 @@ export interface Core {
 export async function openCore(
   deps: AppDeps,
   observers: ClusterObservers,
+  base?: CoreBase,
 ): Promise<Core & { close(): Promise<unknown> }> {
-  // Node.js abandons each address of a server but the last after 250 ms, which is too short for a distant one.
-  net.setDefaultAutoSelectFamilyAttemptTimeout(2000)
-  const store = await openStore(deps)
-  const isOnline = deps.isOnline ?? (() => true)
-  const wake = new WakeDetector(isOnline, deps.log)
-  const transportDeps: TransportDeps = {
-    homeDir: deps.homeDir,
-    env: deps.env,
-    platform: deps.platform,
-    dataDir: deps.dataDir,
-    log: deps.log,
-    isOnline,
-    onResume: (listener) => wake.onResume(listener),
-    savedFingerprints: (host, port) =>
-      findSavedFingerprints(
-        store.connections.list().map(({ endpoint }) => endpoint),
-        host,
-        port,
-      ),
-    isOneShot: deps.isOneShot,
-    // The demo code is imported only when a demo is started.
-    startDemo:
-      deps.startDemo ??
-      (async (size) => {
-        const { startDemoEngine } = await import('../../demo/engine.ts')
-        return startDemoEngine({ ...size, isTour: deps.worksInBackground === true && hasTourSize(size) })
-      }),
-  }
+  const { store, wake, transportDeps, earlyConnections } = base ?? (await openCoreBase(deps))
   const lateNodeConnections = lateBinding<AllNodeConnections>('nodeConnections')
   const clusters = new Clusters(store, transportDeps, lateNodeConnections.get, {
     ...observers,
+    earlyConnections,
     isOneShot: deps.isOneShot === true,
     onlyStack: deps.onlyStack,
   })

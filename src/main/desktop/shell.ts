@@ -14,6 +14,7 @@ import { desktopOptions, type DesktopOptions } from './options.ts'
 import { configureSession, waitForPageScript } from './sessionSecurity.ts'
 import { StatusTray } from './tray.ts'
 import { Windows } from './windows.ts'
+import { readWindowState } from './windowState.ts'
 import { readBuild } from '../core/platform/build.ts'
 
 /** How long to wait for the system tray, which can start later than Swarmdeck at login. */
@@ -47,11 +48,15 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
   const isHidden =
     options.hidden || (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin)
   const application = (async () => {
-    // Loading the backend blocks the main process. Serve the page's script first, so that the page and the
-    // backend load in parallel.
-    if (!isHidden) await waitForPageScript(PAGE_HEAD_START_MS)
-    const { openApplication } = await import('./application.ts')
-    const opened = await openApplication({ dataDir, log, confirm, build: readBuild(outDir) })
+    const pageScript = isHidden ? null : waitForPageScript(PAGE_HEAD_START_MS)
+    // A window connects to all clusters. Without one, another process may be responsible for them.
+    const lastCluster = isHidden ? undefined : readWindowState(dataDir).lastCluster
+    const { loadApplication } = await import('./loadApplication.ts')
+    const opened = await loadApplication(
+      { dataDir, log, confirm, build: readBuild(outDir) },
+      lastCluster,
+      pageScript,
+    )
     if (options.demo) await opened.client.connections.openDemo(undefined)
     return opened
   })()

@@ -55,7 +55,11 @@ export class ClusterHandle {
   #displayedState: LinkState | null = null
 
   constructor(
-    connection: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+    connection: {
+      readonly endpoint: Endpoint
+      readonly secrets: EndpointSecrets
+      readonly started?: EngineConnection | undefined
+    },
     others: OtherManagers & {
       /**
        * Returns the manager's advertised IP address if that address is no longer assigned to the host.
@@ -72,6 +76,7 @@ export class ClusterHandle {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       open: (endpoint, secrets) =>
         new EngineConnection({ endpoint, secrets, deps, connectedBefore: wasInSwarm }),
+      started: connection.started,
       others,
       check: async (engine, signal) => {
         const { swarmId } = await readClusterInfo(engine, signal)

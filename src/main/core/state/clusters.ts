@@ -17,6 +17,7 @@ import type { Host } from '../hosts/host.ts'
 import { watchChanges } from '../jobs/watchChanges.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
+import type { EngineConnection } from '../docker/connection/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '../jobs/retryPolicy.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
@@ -66,6 +67,8 @@ export interface ClusterObservers {
   /** See `FeedOptions.isOneShot`. */
   readonly isOneShot?: boolean
   readonly onlyStack?: string | undefined
+  /** Connections that were started before the backend had loaded, by ID. */
+  readonly earlyConnections?: ReadonlyMap<string, EngineConnection>
   /** Returns the recorder for a cluster's activity, or null to disable recording. */
   recorder(connectionId: string): Recorder | null
   /**
@@ -480,7 +483,7 @@ export class Clusters {
     const saved = this.#list.get(id)
     const { endpoint } = saved
     const open = new ClusterHandle(
-      { endpoint, secrets: this.#list.secretsOf(saved) },
+      { endpoint, secrets: this.#list.secretsOf(saved), started: this.#observers.earlyConnections?.get(id) },
       {
         savedName: () => this.#managers()?.savedName(id) ?? addressOf(this.#list.get(id).endpoint),
         couldLead: () => this.#managers()?.couldLead(id) ?? false,

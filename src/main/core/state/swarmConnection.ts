@@ -35,6 +35,8 @@ export interface OtherManagers {
 
 export interface SwarmConnectionDeps {
   readonly open: (endpoint: Endpoint, secrets: EndpointSecrets) => ManagerConnection
+  /** A connection to the saved manager that is used instead of opening the first one. */
+  readonly started?: ManagerConnection | undefined
   readonly others: OtherManagers
   /** Throws if the engine is not a working manager of the current swarm. */
   readonly check: (engine: Engine, signal: AbortSignal) => Promise<void>
@@ -101,7 +103,7 @@ export class SwarmConnection {
 
   constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: SwarmConnectionDeps) {
     this.#deps = deps
-    this.#saved = deps.open(endpoint, secrets)
+    this.#saved = deps.started ?? deps.open(endpoint, secrets)
     this.#state = this.#saved.state
     this.#listen()
   }

@@ -1,0 +1,58 @@
+// The part of the core that a connection needs. The desktop app opens it before the rest of the backend has loaded.
+import net from 'node:net'
+import { hasTourSize } from '../../demo/tour.ts'
+import type { AppDeps } from './deps.ts'
+import { EngineConnection } from './docker/connection/connection.ts'
+import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'
+import { WakeDetector } from './jobs/wakeDetector.ts'
+import { findSavedFingerprints } from './ssh/savedFingerprints.ts'
+import { openStore } from './store/store.ts'
+
+export type CoreBase = Awaited<ReturnType<typeof openCoreBase>>
+
+/**
+ * Throws AppError `store.failed` if the saved data cannot be opened.
+ * @param connectTo a saved cluster to connect to at once. `Clusters` takes over that connection in any state, so a
+ * prompt or a failed login is not repeated.
+ */
+export async function openCoreBase(deps: AppDeps, connectTo?: string) {
+  // Node.js abandons each address of a server but the last after 250 ms, which is too short for a distant one.
+  net.setDefaultAutoSelectFamilyAttemptTimeout(2000)
+  const store = await openStore(deps)
+  const isOnline = deps.isOnline ?? (() => true)
+  const wake = new WakeDetector(isOnline, deps.log)
+  const transportDeps: TransportDeps = {
+    homeDir: deps.homeDir,
+    env: deps.env,
+    platform: deps.platform,
+    dataDir: deps.dataDir,
+    log: deps.log,
+    isOnline,
+    onResume: (listener) => wake.onResume(listener),
+    savedFingerprints: (host, port) =>
+      findSavedFingerprints(
+        store.connections.list().map(({ endpoint }) => endpoint),
+        host,
+        port,
+      ),
+    isOneShot: deps.isOneShot,
+    // The demo code is imported only when a demo is started.
+    startDemo:
+      deps.startDemo ??
+      (async (size) => {
+        const { startDemoEngine } = await import('../../demo/engine.ts')
+        return startDemoEngine({ ...size, isTour: deps.worksInBackground === true && hasTourSize(size) })
+      }),
+  }
+  const earlyConnections = new Map<string, EngineConnection>()
+  const { id, endpoint } = store.connections.list().find((saved) => saved.id === connectTo) ?? {}
+  // Only `Clusters` retries a login when the keyring is unlocked.
+  if (id && endpoint?.kind === 'ssh' && !store.connections.disconnected().includes(id) && !deps.lateSecrets) {
+    const secrets = store.secrets.forEndpoint(id, endpoint)
+    const connectedBefore = store.swarms.get(id) !== null
+    const connection = new EngineConnection({ endpoint, secrets, deps: transportDeps, connectedBefore })
+    earlyConnections.set(id, connection)
+    connection.connect()
+  }
+  return { store, wake, transportDeps, earlyConnections }
+}
