@@ -32,7 +32,8 @@ const PAGES = [
   { name: 'Stacks', link: sidebar('stacks'), shows: '[data-row]' },
   { name: 'A stack', link: `main a[href$="/stacks/${STACK}"]`, shows: '[data-row]' },
   { name: 'Nodes', link: sidebar('nodes'), shows: '[data-row]' },
-  { name: 'Storage', link: sidebar('storage'), shows: '[data-row]' },
+  // The first rows come from the services' mounts. The status is hidden once all nodes have responded.
+  { name: 'Storage', link: sidebar('storage'), shows: '[data-row]', hides: '[role=status][data-shown]' },
   { name: 'Overview', link: sidebar('overview'), shows: 'section li' },
 ]
 
@@ -157,13 +158,13 @@ async function timeClick(window: DesktopWindow, page: (typeof PAGES)[number]): P
 }
 
 /** Runs in the page. Resolves to the time until the end of the first frame that has the data. */
-async function clickAndWait({ link, shows }: (typeof PAGES)[number]): Promise<number> {
+async function clickAndWait({ link, shows, hides = ':not(*)' }: (typeof PAGES)[number]): Promise<number> {
   const target = document.querySelector<HTMLElement>(link)!
   const path = (target.dataset['href'] ?? target.getAttribute('href'))?.replace(/^.*#/, '')
   const start = performance.now()
   target.click()
   do await new Promise(requestAnimationFrame)
-  while (document.querySelector(`main[data-page="${path}"] ${shows}`) === null)
+  while (document.querySelector(`main[data-page="${path}"]:not(:has(${hides})) ${shows}`) === null)
   await new Promise((resolve) => setTimeout(resolve))
   return performance.now() - start
 }

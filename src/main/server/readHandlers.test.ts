@@ -134,6 +134,16 @@ describe('the read handlers', () => {
     }
   })
 
+  it('stream the tasks of a known service ID without asking Docker for the service', async () => {
+    const service = services.find((each) => each.Spec.Name === 'read_web')?.ID ?? ''
+    await servicesHandlers(clusters).list({ connectionId }, context())
+    for await (const list of servicesHandlers(clusters).watchTasks({ connectionId, service }, context())) {
+      expect(list.map((each) => each.serviceId)).toContain(service)
+      break
+    }
+    expect(fake.requests.filter(({ path }) => path.includes('/services/'))).toEqual([])
+  })
+
   it('pass on connection errors', async () => {
     const unknownConnection = { connectionId: 'c2' }
     await expect(createNodeHandlers().list(unknownConnection, context())).rejects.toMatchObject({

@@ -48,8 +48,10 @@ export function servicesHandlers(clusters: ClusterReader): Handlers['services'] 
         clusters.get(connectionId).feed,
       ),
     watchTasks: async function* ({ connectionId, service }, { signal }) {
-      const { id } = await getService(await clusters.engine(connectionId, signal), service, signal)
+      const engine = await clusters.engine(connectionId, signal)
       const { feed } = clusters.get(connectionId)
+      // A page passes an ID from the cluster state. Asking Docker for it would take four round trips.
+      const { id } = feed.state.services.get(service) ?? (await getService(engine, service, signal))
       await feed.synced(signal)
       yield* feed.watchTasks(id, signal)
     },
