@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HandlerContext } from '../shared/contract/index.ts'
 import { createApp, type App } from '../main/app.ts'
+import type { CoreBase } from '../main/core/coreBase.ts'
 import type { AppDeps, SecretStore } from '../main/core/deps.ts'
 
 export interface TestApp extends App {
@@ -33,11 +34,14 @@ const noKeychain: SecretStore = {
 }
 
 /** If `homeDir` is omitted, uses a temporary folder that is removed on close. */
-export async function testApp(deps: Partial<AppDeps> = {}): Promise<TestApp> {
+export async function testApp(
+  deps: Partial<AppDeps> = {},
+  openBase?: (deps: AppDeps) => Promise<CoreBase>,
+): Promise<TestApp> {
   const home = deps.homeDir ?? mkdtempSync(join(tmpdir(), 'swarmdeck-test-'))
   const logged: string[] = []
   const user = deps.user ?? 'tester'
-  const app = await createApp({
+  const allDeps: AppDeps = {
     host: 'browser',
     version: '1.2.3',
     dataDir: join(home, 'data'),
@@ -48,7 +52,8 @@ export async function testApp(deps: Partial<AppDeps> = {}): Promise<TestApp> {
     log: (level, message, details) => logged.push(JSON.stringify({ level, message, facts: details })),
     ...deps,
     user,
-  })
+  }
+  const app = await createApp(allDeps, await openBase?.(allDeps))
   return {
     ...app,
     home,

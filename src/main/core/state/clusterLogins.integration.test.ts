@@ -1,9 +1,14 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import type { Endpoint } from '../../../shared/model/connection.ts'
+import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { lastOf } from '../../../shared/util/streams.ts'
-import { testApp } from '../../../testing/appFixture.ts'
+import { keychain, testApp } from '../../../testing/appFixture.ts'
 import { endpointAt, getKeyFingerprint, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
 import { fakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
+import { openCoreBase } from '../coreBase.ts'
+import type { AppDeps } from '../deps.ts'
 
 const auth = { kind: 'password' } as const
 
@@ -19,7 +24,8 @@ async function serve(options: { forwardPort?: number } = {}) {
         return context.prompt('Password: ', () => context.reject())
       if (context.method !== 'password') return context.reject(['password', 'keyboard-interactive'])
       received.push(`${context.username}:${context.password}`)
-      context.accept()
+      if (context.password === 'wrong') context.reject(['password'])
+      else context.accept()
     },
   })
   onTestFinished(async () => void (await Promise.all([server.close(), engine.close()])))
@@ -94,4 +100,65 @@ it.each([
 ] as const)('does not wait for a prompt in a command with %s authentication', async (kind, code) => {
   const { use } = await add(endpointAt(await serve(), { auth: { kind } }), { isOneShot: true })
   await expect(use()).rejects.toMatchObject({ code, hint: expect.stringContaining('ssh-add') })
+})
+
+/** Saves a cluster and starts the app again. The backend is created only after the early login has settled. */
+async function relaunch(
+  endpoint: Endpoint,
+  { isDisconnected = false, ...deps }: Partial<AppDeps> & { isDisconnected?: boolean } = {},
+) {
+  const homeDir = mkdtempSync(join(tmpdir(), 'swarmdeck-test-'))
+  onTestFinished(() => rmSync(homeDir, { recursive: true, force: true }))
+  const first = await testApp({ homeDir, secrets: keychain })
+  const { id } = await first.handlers.connections.add(
+    { name: 'prod', readOnly: false, endpoint },
+    first.context,
+  )
+  if (isDisconnected) await first.handlers.connections.disconnect({ id }, first.context)
+  await first.close()
+  let early: LinkState | undefined
+  const app = await testApp({ homeDir, secrets: keychain, ...deps }, async (all) => {
+    const base = await openCoreBase(all, id)
+    await vi.waitFor(() => {
+      early = base.earlyConnections.get(id)?.state
+      expect(early?.state).not.toBe('connecting')
+    }, 5000)
+    return base
+  })
+  onTestFinished(async () => void (await app.close()))
+  return { app, id, early, use: () => app.handlers.cluster.info({ connectionId: id }, app.context) }
+}
+
+it.each([
+  ['saved', 'connected', 'swarm.locked'],
+  ['wrong', 'failed', 'ssh.authFailed'],
+])(
+  'does not repeat a login with a %s password that ended before the backend had loaded',
+  async (password, state, code) => {
+    const server = await serve()
+    const { early, use } = await relaunch(endpointAt(server, { auth: { ...auth, password } }))
+    expect(early?.state).toBe(state)
+    await expect(use()).rejects.toMatchObject({ code })
+    expect(server.received).toEqual([`me:${password}`])
+  },
+)
+
+it('shows a prompt that arrived before the backend had loaded', async () => {
+  const { app, early } = await relaunch(endpointAt(await serve(), { auth: { kind: 'interactive' } }))
+  expect(early?.state).toBe('asking')
+  for await (const [cluster] of app.handlers.connections.watch(undefined, app.context)) {
+    expect(cluster?.glance.link).toEqual(early)
+    break
+  }
+})
+
+it.each([
+  ['the user has disconnected the cluster', { isDisconnected: true }],
+  ['the keyring is still locked', { lateSecrets: new Promise<never>(() => {}) }],
+])('does not connect early if %s', async (_, options) => {
+  const { early } = await relaunch(
+    endpointAt(await serve(), { auth: { ...auth, password: 'saved' } }),
+    options,
+  )
+  expect(early).toBeUndefined()
 })

@@ -119,6 +119,19 @@ test('fails over immediately if the manager has already been unresponsive for a 
   expect(link.engine()).toBe(links[1]?.fakeEngine)
 })
 
+test('fails over if the connection that it takes over has already failed', async () => {
+  const started = new FakeLink('10.0.0.11', false)
+  started.connect()
+  link = new SwarmConnection(at('10.0.0.11'), noSecrets, {
+    started,
+    open: () => new FakeLink('10.0.0.12', true),
+    others: { savedName: () => 'node1', couldLead: () => true, find, prepare: () => {} },
+    check: async () => {},
+  })
+  await advance(0)
+  expect(inUse()).toBe('node2')
+})
+
 test('does not fail over after a brief outage', async () => {
   link.connect()
   saved().lost()

@@ -106,6 +106,7 @@ export class SwarmConnection {
     this.#saved = deps.started ?? deps.open(endpoint, secrets)
     this.#state = this.#saved.state
     this.#listen()
+    this.#onSavedState(this.#state)
   }
 
   /** The state of the connection in use. The object is replaced on each change. */
