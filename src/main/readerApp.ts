@@ -10,18 +10,19 @@ import { stacksContract } from '../shared/contract/stacks.ts'
 import { waitAtMost } from '../shared/util/withTimeout.ts'
 import type { CloseResult } from './app.ts'
 import { openCore } from './core/core.ts'
+import type { CoreBase } from './core/coreBase.ts'
 import { CLOSE_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { findStaleAddress } from './features/cluster/index.ts'
-import { listAndAddHandlers } from './features/connections/index.ts'
 import { createLogsFeature } from './features/logs/index.ts'
 import { createRegistriesFeature } from './features/registries/index.ts'
 import { servicesHandlers } from './features/services/index.ts'
 import { createStackReader } from './features/stacks/index.ts'
+import { createRejoinMonitor } from './features/storage/index.ts'
 import { createTerminalsFeature } from './features/terminals/index.ts'
 
 export const readerContract = {
-  connections: { list: connectionsContract.list, add: connectionsContract.add },
+  connections: { list: connectionsContract.list },
   cluster: clusterContract,
   logs: logsContract,
   services: servicesContract,
@@ -29,16 +30,23 @@ export const readerContract = {
   stacks: { get: stacksContract.get, revisions: stacksContract.revisions },
 }
 
-/** Throws AppError `store.failed` if the database cannot be opened. */
-export async function createReaderApp(deps: AppDeps) {
-  const core = await openCore(deps, { recorder: () => null, goneAddress: findStaleAddress })
+export async function createReaderApp(deps: AppDeps, base: CoreBase) {
+  const core = await openCore(deps, { recorder: () => null, goneAddress: findStaleAddress }, base)
+  const { clusters, nodeConnections, store, work } = core
+  const rejoins = createRejoinMonitor({
+    clusters,
+    nodeConnections,
+    database: store.database,
+    signal: work.signal,
+    log: deps.log,
+  })
   const stacks = createStackReader(core)
   const terminals = createTerminalsFeature(core, createRegistriesFeature(core).logins)
   const handlers: Handlers<typeof readerContract> = {
     ...createActivityFeature(core, stacks.unfinishedDeploys.ensureChecked).handlers,
     ...createLogsFeature(core).handlers,
-    connections: listAndAddHandlers(core.clusters, core.store.audit),
-    services: servicesHandlers(core.clusters),
+    connections: { list: async () => clusters.all() },
+    services: servicesHandlers(clusters),
     stacks: stacks.handlers,
     sites: {
       check: async (...args) => {
@@ -52,13 +60,14 @@ export async function createReaderApp(deps: AppDeps) {
     createTaskRunner: terminals.createTaskRunner,
     findContainerFiles: stacks.findContainerFiles,
     close: async (): Promise<CloseResult> => {
-      await core.work.cancelAll(CLOSE_TIMEOUT_MS)
+      rejoins.stop()
+      await work.cancelAll(CLOSE_TIMEOUT_MS)
       await stacks.sharedHistory.flush()
       await waitAtMost(
         terminals.close().then(() => core.close()),
         CLOSE_TIMEOUT_MS,
       )
-      core.store.close()
+      store.close()
       return { unfinished: [] }
     },
   }

@@ -1,29 +1,21 @@
-// Parses the options of the stack commands, in the syntax of the Docker CLI.
-import { parseArgs } from 'node:util'
+// Validates the options of the stack commands.
 import { z } from 'zod'
 import { logQuery } from '../../shared/contract/logs.ts'
 import { toBeforeChoice } from '../../shared/compose/beforeCommands.ts'
-import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
 import { domainChanges, domainOptions } from '../../shared/compose/projectDomains.ts'
 import { resolveImage, stackName } from '../../shared/model/swarm/stack.ts'
 import { parseDuration } from '../../shared/text/units.ts'
-import { describeUnknown, type StackVerb } from '../arguments.ts'
+import type { StackVerb } from '../arguments.ts'
 import { isAddressChoice, parseAddresses } from './addressOptions.ts'
-import { flagsByVerb, isComposeOnly } from './flags.ts'
+import { flagsByVerb } from './flags.ts'
+import { readFlags, TRUE_PATTERN } from './readFlags.ts'
 
 const MAX_TIMEOUT_MS = 24 * 60 * 60_000
 const progressMode = z.enum(['auto', 'tty', 'plain', 'quiet'], 'Use auto, tty, plain or quiet.')
 const pullPolicy = z.enum(['always', 'missing', 'never'], 'Use always, missing or never.').optional()
 const replicaIndex = z.coerce.number('Enter a number.').int().min(1, 'The first replica is 1.')
 const toNumber = (text: string) => (/^\d+$/.test(text) ? Number(text) : text)
-const TRUE_PATTERN = /^(1|t|true)$/i
-
-/** `ssh-keygen -l` prints the fingerprint between the key's size and its comment. */
-function findFingerprint(text: string | undefined): string | undefined {
-  const found = text?.match(/SHA256:\S+/g)
-  return found?.length === 1 ? found[0] : text
-}
 
 function parseBefore(value: string, invalid: (message: string) => Error) {
   const [, service, command] = /^([\w.-]+)=(.*\S.*)$/s.exec(value) ?? []
@@ -41,65 +33,10 @@ export type Options = NonNullable<ReturnType<typeof parseOptions>>
 
 /** Returns null if the user asked for help. Throws AppError `input.invalid` if the arguments are invalid. */
 export function parseOptions(verb: StackVerb, args: readonly string[]) {
-  const invalid = (message: string, hint = `See swarmdeck ${verb} --help.`) =>
-    new AppError('input.invalid', message, { hint })
-  const flags = flagsByVerb[verb]
-  const { tokens } = parseArgs({
-    // The Docker CLI accepts `-c=FILE` and `-d=false`, but Node's parser does not.
-    args: args.map((arg) => {
-      const flag = flags.find(({ short }) => short !== undefined && arg.startsWith(`-${short}=`))
-      return flag === undefined ? arg.replace(/^--no-TTY/, '--no-tty') : `--${flag.name}${arg.slice(2)}`
-    }),
-    options: Object.fromEntries(
-      flags.map(({ name, short, value }) => [
-        name,
-        { type: value ? 'string' : 'boolean', ...(short !== undefined && { short }) } as const,
-      ]),
-    ),
-    strict: false,
-    tokens: true,
-  })
-  const valuesByFlag = new Map<string, string[]>()
-  const allValues = (name: string) => valuesByFlag.get(name) ?? []
-  const lastValue = (name: string) => allValues(name).at(-1)
-  const isOn = (name: string) => TRUE_PATTERN.test(lastValue(name) ?? '')
-  const hasCommand = verb === 'exec' || verb === 'run'
-  const operands = tokens.filter((token) => token.kind === 'positional')
-  // The options after the service belong to its command.
-  const end = hasCommand ? (operands[0]?.index ?? Infinity) : Infinity
-  const positionals = hasCommand ? args.slice(end) : operands.map(({ value }) => value)
-  for (const token of tokens) {
-    if (token.kind !== 'option' || token.index > end) continue
-    const isPort = verb === 'run' && token.rawName === '-p' && /^[\d.]+:\d/.test(token.value ?? '')
-    if (isPort || isComposeOnly(verb, token.rawName))
-      throw invalid(
-        `swarmdeck ${verb} does not support Compose’s option ${isPort ? '--publish' : token.rawName}.`,
-        hasCommand && ['-d', '--detach'].includes(token.rawName)
-          ? 'For a command that must outlast the terminal, add a service with “deploy: {mode: replicated-job}”, and run swarmdeck up --detach.'
-          : undefined,
-      )
-    const flag = flags.find(({ name }) => name === token.name)
-    if (flag === undefined)
-      throw invalid(
-        describeUnknown(
-          'option',
-          token.rawName,
-          flags.map(({ name }) => `--${name}`),
-        ),
-      )
-    // Reject empty values, which usually come from an unset shell variable. Falling back to the default could
-    // select the wrong cluster.
-    if (
-      flag.value &&
-      (flag.name !== 'entrypoint' || token.value === undefined) &&
-      (!token.value || /^-./.test(token.value))
-    )
-      throw invalid(`${token.rawName} needs a value.`)
-    const value = token.value ?? 'true'
-    if (!flag.value && !/^([01tf]|true|false)$/i.test(value))
-      throw invalid(`${token.rawName} must be true or false.`)
-    valuesByFlag.set(flag.name, [...allValues(flag.name), value])
-  }
+  const { invalid, valuesByFlag, allValues, lastValue, isOn, hasCommand, positionals, target } = readFlags(
+    verb,
+    args,
+  )
   if (isOn('help')) return null
 
   const parse = <T>(label: string, schema: z.ZodType<T>, value: unknown): T => {
@@ -131,8 +68,6 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   if ((verb === 'plan' || verb === 'deploy') && files.length === 0)
     throw invalid('Specify a stack file with -c.')
   if (files.indexOf('-') !== files.lastIndexOf('-')) throw invalid('Standard input can be read only once.')
-  if (['host', 'context', 'cluster'].flatMap(allValues).length > 1)
-    throw invalid('Specify only one of -H, --context and --cluster.')
   if (valuesByFlag.has('cluster') && valuesByFlag.has('host-key'))
     throw invalid('--host-key cannot be used with --cluster.')
   if (!valuesByFlag.has('cluster') && (valuesByFlag.has('data') || valuesByFlag.has('key-file')))
@@ -198,12 +133,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
     dryRun: isOn('dry-run'),
     rebuild: isOn('rebuild'),
     adopt: isOn('adopt'),
-    host: lastValue('host'),
-    hostKey: parse('--host-key', fingerprint.optional(), findFingerprint(lastValue('host-key'))),
-    context: lastValue('context'),
-    cluster: lastValue('cluster'),
-    dataDir: lastValue('data'),
-    keyFile: lastValue('key-file'),
+    ...target,
+    hostKey: parse('--host-key', fingerprint.optional(), target.hostKey),
     resolveImage: parse('--resolve-image', resolveImage, resolveMode ?? 'always'),
     /** True if a project's databases and brokers follow their tags too. */
     pull: resolveMode === 'always',

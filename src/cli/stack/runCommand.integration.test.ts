@@ -1,7 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { startDemoEngine, type DemoEngine } from '../../demo/engine.ts'
+import { ClusterFeed } from '../../main/core/state/clusterFeed.ts'
 import { openDatabase } from '../../main/core/store/database.ts'
 import { contract, type Client } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
@@ -106,6 +107,20 @@ test('takes the fingerprint from the output of ssh-keygen, unless that lists sev
   const line = `256 ${fingerprint} root@node1 (ED25519)\n`
   expect(parseOptions('status', ['--host-key', line])?.hostKey).toBe(fingerprint)
   expect(() => parseOptions('status', ['--host-key', line + line])).toThrow('--host-key')
+})
+
+test('status knows the same facts as a command that loads all features, apart from those of a saved cluster', async () => {
+  const synced = vi.spyOn(ClusterFeed.prototype, 'synced')
+  onTestFinished(() => synced.mockRestore())
+  const listFacts = async (line: string) => {
+    synced.mockClear()
+    await run(line)
+    const [feed] = synced.mock.contexts
+    if (!(feed instanceof ClusterFeed)) throw new Error(`${line} did not read the cluster.`)
+    return [...Object.keys(feed.state), ...Object.keys(feed.state.dataFacts ?? {})]
+  }
+  const [all, read] = [await listFacts('history absent'), await listFacts('status')]
+  expect(all.filter((fact) => !read.includes(fact))).toEqual(['outdatedBackups', 'pathBackups'])
 })
 
 test('reports a missing backup only for a saved cluster, whose backups it knows', async () => {

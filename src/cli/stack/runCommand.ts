@@ -1,19 +1,17 @@
-import { asAppError } from '../../shared/rpc/dispatch.ts'
+// Connects to the cluster while the rest of the program loads. Each static import here delays the login.
+import { loadWhileConnecting } from '../../main/core/coreBase.ts'
+import { AppError } from '../../shared/errors.ts'
 import type { StackVerb } from '../arguments.ts'
-import { exec } from './exec.ts'
-import { formatUsage } from './flags.ts'
-import { formatErrorAdvice } from './formatAdvice.ts'
-import { formatFinding } from './formatPlan.ts'
-import { showLogs } from './logs.ts'
-import { parseOptions, wantsJson } from './options.ts'
-import { listServices } from './ps.ts'
-import { findStackName } from './readProject.ts'
-import type { Report } from './report.ts'
-import { withReaderSession } from './session.ts'
-import { showStatus } from './status.ts'
+import { openTarget } from './openTarget.ts'
+import { readFlags } from './readFlags.ts'
 import type { Terminal } from './terminal.ts'
 
-const READERS = { ps: listServices, logs: showLogs, exec, status: showStatus }
+const PARTS = [
+  () => import('../../shared/actions/index.ts'),
+  () => import('./options.ts'),
+  () => import('./dispatchCommand.ts'),
+  () => import('../../main/core/core.ts'),
+]
 
 /** Returns the exit code: 0 for success, 1 for any failure, and 2 if `plan --exit-code` finds changes. */
 export async function runCommand(
@@ -21,40 +19,18 @@ export async function runCommand(
   args: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
-  const isJson = wantsJson(verb, args)
-  const report: Report = {}
-  let code = 1
+  const target = Promise.try(() => {
+    const flags = readFlags(verb, args)
+    if (flags.isOn('help')) throw new AppError('internal', 'The help needs no cluster.')
+    return openTarget(flags.target, terminal)
+  })
+  // The command reports this error when it needs the cluster, so a mistake in its options or files comes first.
+  const opened = await target.catch(() => null)
   try {
-    code = await dispatch(verb, args, isJson ? { ...terminal, out: terminal.err } : terminal, report)
-  } catch (error) {
-    const data = asAppError(error, verb).toData()
-    report.error = { ...data, hint: formatErrorAdvice(data) }
-    const isInterrupted = terminal.interrupt.aborted && data.code === 'cancelled'
-    // A failed build has printed its output already.
-    const hint = verb === 'up' && data.details?.['isHintOutput'] ? '' : report.error.hint
-    terminal.err(
-      isInterrupted
-        ? 'Interrupted. Nothing was changed.'
-        : formatFinding({ message: data.message, hint, severity: 'error', place: null }),
-    )
+    if (opened) await loadWhileConnecting(opened.base, PARTS)
+    const { dispatchCommand } = await import('./dispatchCommand.ts')
+    return await dispatchCommand(verb, args, { ...terminal, target })
+  } finally {
+    await opened?.close()
   }
-  if (isJson) terminal.out(JSON.stringify({ ok: code !== 1, ...report }, null, 2))
-  return code
-}
-
-async function dispatch(
-  verb: StackVerb,
-  args: readonly string[],
-  terminal: Terminal,
-  report: Report,
-): Promise<number> {
-  const options = parseOptions(verb, args)
-  if (options === null) {
-    terminal.out(formatUsage(verb))
-    return 0
-  }
-  if (verb !== 'ps' && verb !== 'logs' && verb !== 'exec' && verb !== 'status')
-    return (await import('./runWithAllFeatures.ts')).runWithAllFeatures(options, terminal, report)
-  const stack = verb === 'status' ? options.stack : await findStackName(options, terminal)
-  return withReaderSession({ ...options, stack }, terminal, (session) => READERS[verb](session, report))
 }

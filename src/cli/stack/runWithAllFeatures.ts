@@ -11,14 +11,14 @@ import { readSource } from './readStackFiles.ts'
 import type { Report } from './report.ts'
 import { runOneOff } from './run.ts'
 import { withSession, type Session } from './session.ts'
-import type { Terminal } from './terminal.ts'
+import type { TargetTerminal } from './terminal.ts'
 import { up } from './up.ts'
 
 const PROJECT_COMMANDS = { history: showHistory, down, run: runOneOff }
 
 export async function runWithAllFeatures(
   options: Options,
-  terminal: Terminal,
+  terminal: TargetTerminal,
   report: Report,
 ): Promise<number> {
   const { verb } = options
@@ -37,7 +37,7 @@ export async function runWithAllFeatures(
   })
 }
 
-async function rollBack(options: Options, terminal: Terminal, report: Report): Promise<number> {
+async function rollBack(options: Options, terminal: TargetTerminal, report: Report): Promise<number> {
   const run = async (opened: Session) => {
     const { client, connectionId } = opened
     const target = await findRollbackTarget(opened)

@@ -1,23 +1,14 @@
 // Starts Swarmdeck for a single CLI command and shuts it down afterward. No background jobs run.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import type { CoreBase } from '../../main/core/coreBase.ts'
 import type { AppDeps } from '../../main/core/deps.ts'
-import { defaultDataDir } from '../../main/core/platform/dataDir.ts'
-import { osUser } from '../../main/core/platform/osUser.ts'
-import { sessionSecrets } from '../../main/core/store/keychain.ts'
-import { keyFileSecrets } from '../../main/core/store/keyFile.ts'
-import { version } from '../../main/core/version.ts'
 import type { Caller } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
-import { errorMessage } from '../../shared/util/errorMessage.ts'
-import { findEndpoint } from './findEndpoint.ts'
 import { identifyCaller } from './identifyCaller.ts'
+import { clusterNotFoundError } from './openTarget.ts'
 import type { Options } from './options.ts'
-import { readInputFile } from './readStackFiles.ts'
-import type { Terminal } from './terminal.ts'
+import type { TargetTerminal, Terminal } from './terminal.ts'
 
 /** What a command that changes nothing in the swarm needs. */
 export interface ReaderSession extends Awaited<ReturnType<typeof startReader>>, SessionContext {}
@@ -36,16 +27,16 @@ interface SessionContext {
   readonly startDeadline: () => AbortSignal
 }
 
-async function startReader(deps: AppDeps, caller: Caller) {
+async function startReader(deps: AppDeps, base: CoreBase, caller: Caller) {
   const { createReaderApp, readerContract } = await import('../../main/readerApp.ts')
-  const { handlers, createTaskRunner, findContainerFiles, close } = await createReaderApp(deps)
+  const { handlers, createTaskRunner, findContainerFiles, close } = await createReaderApp(deps, base)
   const client = localClient(readerContract, handlers, caller)
   return { client, runInTask: createTaskRunner(caller), findContainerFiles, close }
 }
 
-async function startApp(deps: AppDeps, caller: Caller) {
+async function startApp(deps: AppDeps, base: CoreBase, caller: Caller) {
   const { contract } = await import('../../shared/contract/index.ts')
-  const app = await (await import('../../main/app.ts')).createApp(deps)
+  const app = await (await import('../../main/app.ts')).createApp(deps, base)
   return {
     client: localClient(contract, app.handlers, caller),
     runInTask: app.createTaskRunner(caller),
@@ -55,31 +46,32 @@ async function startApp(deps: AppDeps, caller: Caller) {
   }
 }
 
+/** A saved cluster's backups and moves affect its health, and only the whole app knows them. */
 export const withReaderSession = <T>(
   options: Options,
-  terminal: Terminal,
+  terminal: TargetTerminal,
   work: (session: ReaderSession) => Promise<T>,
-) => withBackend(startReader, options, terminal, work)
+) =>
+  withBackend(
+    options.cluster === undefined || options.verb === 'logs' ? startReader : startApp,
+    options,
+    terminal,
+    work,
+  )
 
 export const withSession = <T>(
   options: Options,
-  terminal: Terminal,
+  terminal: TargetTerminal,
   work: (session: Session) => Promise<T>,
 ) => withBackend(startApp, options, terminal, work)
 
 async function withBackend<Backend extends Pick<ReaderSession, 'client' | 'close'>, T>(
-  start: (deps: AppDeps, caller: Caller) => Promise<Backend>,
+  start: (deps: AppDeps, base: CoreBase, caller: Caller) => Promise<Backend>,
   options: Options,
-  terminal: Terminal,
+  terminal: TargetTerminal,
   work: (session: Backend & SessionContext) => Promise<T>,
 ): Promise<T> {
-  const { env, homeDir, cwd } = terminal
-  const { platform } = process
-  const endpoint = options.cluster === undefined ? await findEndpoint(options, terminal) : null
-  const tempDir = endpoint && mkdtempSync(join(tmpdir(), 'swarmdeck-command-'))
-  const dataDir = tempDir ?? resolve(cwd, options.dataDir ?? defaultDataDir({ platform, homeDir, env }))
-  if (!existsSync(dataDir)) throw clusterNotFoundError(options, [])
-  const user = osUser(env)
+  const { deps, base, name } = await terminal.target
   let backend: Backend | undefined
   let timeout: AbortSignal | undefined
   const startDeadline = () => {
@@ -87,28 +79,17 @@ async function withBackend<Backend extends Pick<ReaderSession, 'client' | 'close
     return AbortSignal.any([terminal.interrupt, timeout])
   }
   try {
-    const deps: AppDeps = {
-      host: 'browser',
-      version,
-      dataDir,
-      homeDir,
-      env,
-      platform,
-      user,
-      secrets: await openCliSecretStore(options, cwd),
-      log: (level, message) => {
-        if (level === 'error') terminal.err(`Warning: ${message}.`)
-      },
-      isOneShot: true,
+    const commandDeps: AppDeps = {
+      ...deps,
       onlyStack: options.verb === 'status' ? undefined : options.stack || undefined,
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
     }
-    backend = await start(deps, identifyCaller(user, env))
-    const { client } = backend
-    const { id, address } = endpoint
-      ? await client.connections.add({ name: 'the cluster', endpoint })
-      : findCluster(options, await client.connections.list())
+    backend = await start(commandDeps, base, identifyCaller(deps.user, terminal.env))
+    const { id, address } = findCluster(name, await backend.client.connections.list())
+    const early = base.earlyConnections.get(id)?.state
+    // A request would connect again. A saved cluster may have another manager.
+    if (early?.state === 'failed' && options.cluster === undefined) throw AppError.fromData(early.error)
     return await work({ ...backend, connectionId: id, address, options, terminal, startDeadline })
   } catch (error) {
     if (!(error instanceof AppError)) throw error
@@ -116,38 +97,19 @@ async function withBackend<Backend extends Pick<ReaderSession, 'client' | 'close
       throw new AppError('timeout', 'The cluster did not respond in time.', {
         hint: 'Check the connection, or increase --timeout.',
       })
-    throw withConnectionHint(error, endpoint === null)
+    throw withConnectionHint(error, options.cluster !== undefined)
   } finally {
     terminal.err(...((await backend?.close())?.unfinished ?? []))
-    if (tempDir !== null) rmSync(tempDir, { recursive: true, force: true })
   }
 }
 
-async function openCliSecretStore({ keyFile }: Options, cwd: string) {
-  if (keyFile === undefined) return sessionSecrets('The command line cannot use the system keychain.')
-  const key = await readInputFile(resolve(cwd, keyFile))
-  try {
-    return keyFileSecrets(key.toString().trim())
-  } catch (error) {
-    throw new AppError('input.invalid', `${keyFile} ${errorMessage(error)}.`, { hint: '' })
-  }
-}
-
-function findCluster(options: Options, saved: readonly Connection[]): Connection {
-  const found = saved.find(({ name }) => name === options.cluster)
-  if (found === undefined) throw clusterNotFoundError(options, saved)
+function findCluster(cluster: string, saved: readonly Connection[]): Connection {
+  const found = saved.find(({ name }) => name === cluster)
+  if (found === undefined) throw clusterNotFoundError(cluster, saved)
   if (found.secrets === 'missing')
     throw new AppError('ssh.secretNeeded', `${found.name} needs an SSH password.`)
   return found
 }
-
-const clusterNotFoundError = ({ cluster }: Options, saved: readonly Connection[]): AppError =>
-  new AppError('connection.notFound', `There is no saved cluster named ${cluster}.`, {
-    hint:
-      saved.length === 0
-        ? 'Select the data folder with --data, or connect with -H.'
-        : `Saved clusters: ${saved.map(({ name }) => name).join(', ')}.`,
-  })
 
 /** Replaces the hints that depend on whether the cluster is saved in Swarmdeck. */
 function withConnectionHint(error: AppError, isSaved: boolean): AppError {

@@ -1,12 +1,18 @@
 // The input, output and environment of a CLI command. Tests pass a fake to run commands in-process.
 import type { Readable, Writable } from 'node:stream'
 import type { ReadStream, WriteStream } from 'node:tty'
+import type { Target } from './openTarget.ts'
 
 export interface Line {
   readonly text: string
   readonly color?: 'red' | 'green' | 'yellow' | undefined
 }
 export type Print = (...lines: readonly (Line | string)[]) => void
+
+/** A terminal with the cluster that the command line names. */
+export interface TargetTerminal extends Terminal {
+  readonly target: Promise<Target>
+}
 
 export interface Terminal {
   readonly env: Readonly<Record<string, string | undefined>>

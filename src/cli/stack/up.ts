@@ -9,12 +9,12 @@ import { canConfirm, planFiles, showPlan } from './plan.ts'
 import { readProject } from './readProject.ts'
 import type { Report } from './report.ts'
 import { withSession } from './session.ts'
-import type { Terminal } from './terminal.ts'
+import type { TargetTerminal } from './terminal.ts'
 import { translate } from './translate.ts'
 import { withStatus } from './withStatus.ts'
 
 /** Returns the exit code. */
-export async function up(options: Options, terminal: Terminal, report: Report): Promise<number> {
+export async function up(options: Options, terminal: TargetTerminal, report: Report): Promise<number> {
   const at = new Date().toISOString()
   const project = await readProject(options, terminal)
   return withSession({ ...options, stack: project.stack }, terminal, async (session) => {

@@ -1,21 +1,28 @@
-// The part of the core that a connection needs. The desktop app opens it before the rest of the backend has loaded.
+// The part of the core that a connection needs. The desktop app and commands open it before the rest of the backend has loaded.
 import net from 'node:net'
+import { setTimeout } from 'node:timers/promises'
 import { hasTourSize } from '../../demo/tour.ts'
+import { waitAtMost } from '../../shared/util/withTimeout.ts'
 import type { AppDeps } from './deps.ts'
 import { EngineConnection } from './docker/connection/connection.ts'
 import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'
 import { WakeDetector } from './jobs/wakeDetector.ts'
 import { findSavedFingerprints } from './ssh/savedFingerprints.ts'
-import { openStore } from './store/store.ts'
+import { getSshPool } from './ssh/sshPool.ts'
+import { openStore, type Store } from './store/store.ts'
+
+const MAX_START_MS = 200
+/** Enough to read a response and to send the next request. */
+const LOGIN_STEP_MS = 8
 
 export type CoreBase = Awaited<ReturnType<typeof openCoreBase>>
 
 /**
  * Throws AppError `store.failed` if the saved data cannot be opened.
- * @param connectTo a saved cluster to connect to at once. `Clusters` takes over that connection in any state, so a
+ * @param select returns the ID of a cluster to connect to at once. `Clusters` takes over that connection in any state, so a
  * prompt or a failed login is not repeated.
  */
-export async function openCoreBase(deps: AppDeps, connectTo?: string) {
+export async function openCoreBase(deps: AppDeps, select?: (store: Store) => Promise<string | undefined>) {
   // Node.js abandons each address of a server but the last after 250 ms, which is too short for a distant one.
   net.setDefaultAutoSelectFamilyAttemptTimeout(2000)
   const store = await openStore(deps)
@@ -45,6 +52,7 @@ export async function openCoreBase(deps: AppDeps, connectTo?: string) {
       }),
   }
   const earlyConnections = new Map<string, EngineConnection>()
+  const connectTo = await select?.(store)
   const { id, endpoint } = store.connections.list().find((saved) => saved.id === connectTo) ?? {}
   // Only `Clusters` retries a login when the keyring is unlocked.
   if (id && endpoint?.kind === 'ssh' && !store.connections.disconnected().includes(id) && !deps.lateSecrets) {
@@ -54,5 +62,26 @@ export async function openCoreBase(deps: AppDeps, connectTo?: string) {
     earlyConnections.set(id, connection)
     connection.connect()
   }
-  return { store, wake, transportDeps, earlyConnections }
+  /** For a process that may end before it has opened the core. */
+  const close = async (): Promise<void> => {
+    wake.close()
+    for (const connection of earlyConnections.values()) await connection.close()
+    getSshPool(transportDeps).close()
+    store.close()
+  }
+  return { store, wake, transportDeps, earlyConnections, close }
+}
+
+/** Loading blocks the login's next step, so each part should take less than a round trip to a distant server. */
+export async function loadWhileConnecting(
+  { earlyConnections }: CoreBase,
+  parts: ReadonlyArray<() => Promise<unknown>>,
+): Promise<void> {
+  const [connection] = earlyConnections.values()
+  if (connection === undefined) return
+  // The next step is reported when the SSH code and the settings have been read.
+  const { promise: started, resolve } = Promise.withResolvers()
+  const stopListening = connection.onState(resolve)
+  await waitAtMost(started, MAX_START_MS).finally(stopListening)
+  for (const load of parts) await setTimeout(LOGIN_STEP_MS).then(load)
 }

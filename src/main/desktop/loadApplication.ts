@@ -48,7 +48,7 @@ export async function loadApplication(
     fetch: systemFetch,
     isOnline: () => net.isOnline(),
   }
-  const base = await openCoreBase(deps, lastCluster)
+  const base = await openCoreBase(deps, async () => lastCluster)
   // Loading the backend blocks the main process. Serve the page's script first, so that the page and the
   // backend load in parallel.
   await pageScript

@@ -118,7 +118,7 @@ async function relaunch(
   await first.close()
   let early: LinkState | undefined
   const app = await testApp({ homeDir, secrets: keychain, ...deps }, async (all) => {
-    const base = await openCoreBase(all, id)
+    const base = await openCoreBase(all, async () => id)
     await vi.waitFor(() => {
       early = base.earlyConnections.get(id)?.state
       expect(early?.state).not.toBe('connecting')

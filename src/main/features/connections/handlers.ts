@@ -35,22 +35,6 @@ export interface HandlerDeps {
   readonly problems: Pick<Problems, 'list' | 'onChange'>
 }
 
-export const listAndAddHandlers = (
-  clusters: Clusters,
-  audit: AuditLog,
-): Pick<Handlers['connections'], 'list' | 'add'> => ({
-  list: async () => clusters.all(),
-  add: async (draft, { caller }) => {
-    const added = await clusters.add(draft)
-    addAuditEntry(audit, caller, added, {
-      what: 'connection.add',
-      target: added.name,
-      text: `added ${added.address}`,
-    })
-    return added
-  },
-})
-
 export function connectionsHandlers({
   clusters,
   operations,
@@ -91,8 +75,13 @@ export function connectionsHandlers({
     }
   }
   return {
-    ...listAndAddHandlers(clusters, audit),
+    list: async () => clusters.all(),
     get: async ({ id }) => clusters.connection(id),
+    add: async (draft, { caller }) => {
+      const added = await clusters.add(draft)
+      recordAudit(caller, 'connection.add', added, added.name, `added ${added.address}`)
+      return added
+    },
     update: async ({ id, ...patch }, { caller }) => {
       const before = clusters.connection(id)
       const after = await clusters.update(id, patch)

@@ -4,8 +4,6 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { connectionsHandlers, type HandlerDeps } from './handlers.ts'
 import { replaceRemovedManagers } from './replaceRemovedManagers.ts'
 
-export { listAndAddHandlers } from './handlers.ts'
-
 const CHECK_INTERVAL_MS = 5_000
 
 type ConnectionsFeatureDeps = Pick<

@@ -12,6 +12,7 @@ import { createRejoinMonitor } from './rejoin/rejoinMonitor.ts'
 import { createRootAccessStore } from './shares/rootAccessStore.ts'
 import { storageActions } from './actions.ts'
 
+export { createRejoinMonitor }
 export {
   checkShareAccess,
   checkShareMount,
