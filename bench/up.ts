@@ -1,5 +1,5 @@
 // Compares `swarmdeck up` with Compose and with `docker stack deploy`, for a one-line change to ordinary projects
-// under traffic. Each measurement runs alone.
+// under traffic. Each measurement runs alone. BENCH_BASELINE names another built checkout, whose commands are timed too.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -16,16 +16,21 @@ import { isLost, requestVersion, startTraffic } from '../src/testing/compose/sit
 import { eventually } from '../src/testing/lab/eventually.ts'
 import { labInputFor } from '../src/testing/lab/labMachines.ts'
 import { pipeToLab } from '../src/testing/lab/substituteImages.ts'
-import { compareRuns } from './helpers/compareRuns.ts'
 import { createDeployTools, type Deployment } from './helpers/deployTools.ts'
 import { findLab, runLab, setLink, type BenchLab } from './helpers/findLab.ts'
 import { addCompose, createLabDocker, type LabDocker } from './helpers/labDocker.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
+import { timeCommands } from './helpers/timeCommands.ts'
 
 const COMPOSE_VERSION = '5.5.1'
 const SETTLE_MS = 2000
-const COMMAND_RUNS_PER_ROUND = 3
+const COMMAND_RUNS = 5
+const LARGE_SERVICES = 200
+const FILL_SWARM = `for i in $(seq $(docker service ls -q | wc -l) ${LARGE_SERVICES - 1}); do
+  docker service create -d --no-resolve-image --replicas 0 --name filler$i \\
+    --label com.docker.stack.namespace=filler$((i / 5)) registry.lab:5000/web:1.0
+done`
 const LINKS = [
   ['local', 'off'],
   ['100 ms', 'on'],
@@ -65,10 +70,26 @@ async function measureAll(lab: BenchLab, labDocker: LabDocker, rounds: number): 
       tools.withSwarmdeck(`up-${key}`, project),
       tools.withCompose(`compose-${key}`, project),
       tools.withRegistry(`stack-${key}`, project),
+      tools.withCompose(`default-${key}`, project, { sharesConnection: false }),
     ] as const
   const projects = { A: toDeployments('a', projectA), B: toDeployments('b', projectB) }
-  const [upA, composeA] = projects.A
+  const [upA, composeA, registryA, defaultComposeA] = projects.A
   const slow = tools.withSwarmdeck('up-slow', slowProject)
+  const checkout = process.env['BENCH_BASELINE']
+  const baseline = checkout === undefined ? undefined : tools.withSwarmdeck(upA.name, projectA, checkout)
+  const measureCommands = async (): Promise<string> => {
+    // After parallel builds of one Dockerfile, Compose replaces a container once more, although nothing changed.
+    for (const each of [composeA, defaultComposeA])
+      await eventually(async () => {
+        if ((await each.deploy()).stderr.includes('Recreate')) throw new Error('Compose keeps recreating A.')
+      })
+    await setLink(lab, 'on')
+    const compared = { ours: upA, baseline, compose: defaultComposeA, sharedCompose: composeA }
+    const table = await timeCommands(compared, COMMAND_RUNS)
+    await setLink(lab, 'off')
+    console.error(table)
+    return table
+  }
 
   console.error('Deploying the projects')
   await addCompose(labDocker.home, COMPOSE_VERSION)
@@ -78,9 +99,11 @@ async function measureAll(lab: BenchLab, labDocker: LabDocker, rounds: number): 
   await tools.startComposeProxy()
   // This deploy sets up the swarm's Traefik.
   await upA.deployFirst()
+  await Promise.all([composeA, registryA, defaultComposeA].map((each) => each.deployFirst()))
+  const commands = await measureCommands()
   await Promise.all(
     [...projects.A, ...projects.B, slow].map(async (each) => {
-      if (each !== upA) await each.deployFirst()
+      if (!projects.A.includes(each)) await each.deployFirst()
       await waitForVersion(each, 'v1')
       // A setting that a change adds can speed up only the stop of the next one, so the first change is not timed.
       await measureChange(lab, each)
@@ -108,27 +131,26 @@ async function measureAll(lab: BenchLab, labDocker: LabDocker, rounds: number): 
   for (const [link, state] of LINKS) {
     await setLink(lab, state)
     for (let round = 0; round < rounds; round += 1)
-      for (const deployment of [...projects.A, ...projects.B]) await record(deployment, link)
+      for (const [ours, compose, registry, defaultCompose] of [projects.A, projects.B])
+        for (const each of [ours, compose, registry, ...(state === 'on' ? [defaultCompose] : [])])
+          await record(each, link)
   }
-  // After parallel builds of one Dockerfile, Compose replaces a container once more, although nothing changed.
-  await eventually(async () => {
-    if ((await composeA.deploy()).stderr.includes('Recreate')) throw new Error('Compose keeps recreating A.')
-  })
-  const commands: string[][] = []
-  for (const line of ['ps', 'logs --tail 20', 'up']) {
-    const toRun = (each: Deployment) => (line === 'up' ? each.deploy : () => each.run(line))
-    const results = await compareRuns(COMMAND_RUNS_PER_ROUND * rounds, [toRun(upA), toRun(composeA)])
-    commands.push([`\`${line}\`${line === 'up' ? ' without changes' : ''}`, ...results])
-  }
+  await setLink(lab, 'off')
+  await runLab(lab, 'exec', 'node1', 'sh', '-c', FILL_SWARM)
+  const commandsInLargeSwarm = await measureCommands()
 
-  const changes = Object.entries(projects).flatMap(([key, [ours, compose, registry]]) =>
-    LINKS.map(([link]) =>
-      toRow(`${key}, ${link}`, [
+  const changes = Object.entries(projects).flatMap(([key, [ours, compose, registry, defaultCompose]]) =>
+    LINKS.map(([link, state]) => {
+      const { results, ratios } = toRow(`${key}, ${link}`, [
         getMedians(ours, link),
         getMedians(compose, link),
         getMedians(registry, link),
-      ]),
-    ),
+      ])
+      return {
+        results: [...results, state === 'on' ? formatSample(getMedians(defaultCompose, link)) : ''],
+        ratios,
+      }
+    }),
   )
   const { downtime, lost } = getMedians(slow, 'local')
   const engine = (await tools.docker('version -f {{.Server.Version}}')).stdout.trim()
@@ -142,7 +164,7 @@ ${describeMachine()}
 - **Compose** is \`docker compose up --build --wait\`, version ${COMPOSE_VERSION}, with the classic builder.
 - **The registry route** is \`docker compose build\`, \`push\` and \`docker stack deploy --detach=false\`. Its migration is an unordered job, and the registry is next to the node.
 
-All tools build on the node, over SSH. The Docker commands share one open connection, and Swarmdeck connects each time.
+All tools build on the node, over SSH. Swarmdeck connects each time. The Docker commands share one open connection, unless a column says default SSH.
 The slow link has a 100 ms round trip, 50 Mbit/s down and 10 up.
 
 ## A one-line change
@@ -150,7 +172,7 @@ The slow link has a 100 ms round trip, 50 Mbit/s down and 10 up.
 Each result is the seconds until only the new code answers / the seconds until exit / the requests lost at five a second.
 
 ${formatTable(
-  ['Project, link', '`swarmdeck up`', 'Compose', 'Registry route'],
+  ['Project, link', '`swarmdeck up`', 'Compose', 'Registry route', 'Compose, default SSH'],
   changes.map(({ results }) => results),
 )}
 
@@ -174,9 +196,15 @@ It was down for ${downtime.toFixed(1)} s and lost ${lost} requests. That is its 
 
 ## Other commands
 
-For A, over the slow link.
+For A, over the slow link. Medians of ${COMMAND_RUNS} runs, with Swarmdeck's ratio to each other tool. CPU time is that of this computer's processes, without the shared connection's.
 
-${formatTable(['Command', 'Swarmdeck', 'Compose', 'Ratio'], commands)}
+In a swarm with 5 services:
+
+${commands}
+
+With ${LARGE_SERVICES} services, most of them without replicas:
+
+${commandsInLargeSwarm}
 `
 }
 

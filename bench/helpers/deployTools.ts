@@ -14,7 +14,7 @@ import { writeFiles } from '../../src/testing/stacks/writeFiles.ts'
 import type { LabDocker } from './labDocker.ts'
 
 const execute = promisify(execFile)
-const CLI = join(import.meta.dirname, '../../out/main/cli.js')
+const ROOT = join(import.meta.dirname, '../..')
 const EMAIL = 'ops@lab.test'
 const COMPOSE_NETWORK = 'compose-proxy'
 const COMPOSE_PORT = 8443
@@ -32,8 +32,11 @@ export interface Deployment {
 export function createDeployTools(host: string, { home, env }: LabDocker) {
   const dockerHost = { DOCKER_HOST: `ssh://root@${host}` }
   // For a small context, the classic builder is faster than BuildKit, especially over the slow link.
-  const docker = (line: string, cwd = home) =>
-    execute('docker', line.split(' '), { cwd, env: { ...env, ...dockerHost, DOCKER_BUILDKIT: '0' } })
+  const docker = (line: string, cwd = home, SSH_OPTIONS = '') =>
+    execute('docker', line.split(' '), {
+      cwd,
+      env: { ...env, ...dockerHost, DOCKER_BUILDKIT: '0', SSH_OPTIONS },
+    })
   // An open connection keeps the slow link's handshakes out of the times.
   const describe = (name: string, port = 443) => ({
     name,
@@ -41,23 +44,30 @@ export function createDeployTools(host: string, { home, env }: LabDocker) {
     site: httpsSite(`${name}.test`, { host, port, agent: new Agent({ keepAlive: true }) }),
   })
 
-  function withSwarmdeck(name: string, project: OrdinaryProject): Deployment {
+  function withSwarmdeck(name: string, project: OrdinaryProject, checkout = ROOT): Deployment {
     const base = describe(name)
     writeFiles(base.folder, toFiles(project))
-    const options = { cwd: base.folder, env: { HOME: home, PATH: process.env['PATH'], ...dockerHost } }
-    const run = (line: string) => execute(process.execPath, [CLI, ...line.split(' ')], options)
+    // Each build deletes the code cache of any other.
+    const XDG_CACHE_HOME = join(home, '.cache', checkout)
+    const options = {
+      cwd: base.folder,
+      env: { HOME: home, XDG_CACHE_HOME, PATH: process.env['PATH'], ...dockerHost },
+    }
+    const run = (line: string) =>
+      execute(process.execPath, [join(checkout, 'out/main/cli.js'), ...line.split(' ')], options)
     const deployFirst = () => run(`up --domain web=${name}.test --email ${EMAIL}`)
     return { ...base, run, deployFirst, deploy: () => run('up') }
   }
 
-  function withCompose(name: string, project: OrdinaryProject): Deployment {
+  function withCompose(name: string, project: OrdinaryProject, { sharesConnection = true } = {}): Deployment {
     const base = describe(name, COMPOSE_PORT)
     const labels = toLabels(name, project, { provider: 'docker', network: COMPOSE_NETWORK, certificates: '' })
     writeFiles(base.folder, {
       ...toFiles(project, { labels, networks: ['default', COMPOSE_NETWORK] }),
       'compose.override.yaml': stringify({ networks: { [COMPOSE_NETWORK]: { external: true } } }),
     })
-    const run = (line: string) => docker(`compose ${line}`, base.folder)
+    const run = (line: string) =>
+      docker(`compose ${line}`, base.folder, sharesConnection ? '' : '-o ControlPath=none')
     const deploy = () => run('up --build --wait')
     return { ...base, run, deployFirst: deploy, deploy }
   }

@@ -30,9 +30,10 @@ export function createLabDocker(
 ): LabDocker {
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
+  // ssh uses the first value of an option, so SSH_OPTIONS can turn the shared connection off.
   if (sharesConnection) options.push('ControlMaster=auto', `ControlPath=${home}/%h`, 'ControlPersist=600')
   const args = ['-i', join(folder, 'id_ed25519'), ...options.flatMap((each) => ['-o', each])].join(' ')
-  writeFileSync(join(home, 'ssh'), `#!/bin/sh\nexec /usr/bin/ssh -F /dev/null ${args} "$@"\n`)
+  writeFileSync(join(home, 'ssh'), `#!/bin/sh\nexec /usr/bin/ssh -F /dev/null $SSH_OPTIONS ${args} "$@"\n`)
   chmodSync(join(home, 'ssh'), 0o755)
   mkdirSync(join(home, '.ssh'))
   copyFileSync(join(folder, 'id_ed25519'), join(home, '.ssh/id_ed25519'))
