@@ -1,8 +1,7 @@
 // Collects the desktop's dependencies, and loads the backend while the last cluster connects.
 import { homedir } from 'node:os'
-import { setImmediate as nextTurn } from 'node:timers/promises'
 import { app, net, safeStorage } from 'electron'
-import { openCoreBase } from '../core/coreBase.ts'
+import { loadWhileConnecting, openCoreBase } from '../core/coreBase.ts'
 import type { AppDeps } from '../core/deps.ts'
 import { osUser } from '../core/platform/osUser.ts'
 import { loginShellEnvironment } from '../core/platform/loginShell.ts'
@@ -11,13 +10,14 @@ import { version } from '../core/version.ts'
 import type { DesktopApplication } from './application.ts'
 import { systemFetch } from './systemFetch.ts'
 
-/** Loading blocks the login's next step, so each part takes about one round trip to a distant server. */
+/** Each is a bundle already. A feature as a part would split the bundles that `ps` loads, and slow it down. */
 const PARTS = [
   () => import('../../shared/actions/index.ts'),
   () => import('../../shared/contract/index.ts'),
   () => import('../core/core.ts'),
-  () => import('../features/stacks/index.ts'),
-  () => import('../features/backups/index.ts'),
+  () => import('../readerApp.ts'),
+  () => import('../app.ts'),
+  () => import('./application.ts'),
 ]
 
 export async function loadApplication(
@@ -51,13 +51,7 @@ export async function loadApplication(
   const base = await openCoreBase(deps, async () => lastCluster)
   // Loading the backend blocks the main process. Serve the page's script first, so that the page and the
   // backend load in parallel.
-  await pageScript
-  for (const load of PARTS) {
-    // The first turn reads the response, and the second sends the next request.
-    await nextTurn()
-    await nextTurn()
-    await load()
-  }
+  await Promise.all([pageScript, loadWhileConnecting(base, [async () => pageScript, ...PARTS])])
   const { openApplication } = await import('./application.ts')
   return openApplication(deps, base)
 }
