@@ -10,7 +10,6 @@ import { readFailedTasks } from './failedTasks.ts'
 import { formatErrorAdvice } from './formatAdvice.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
 import { toProjectNames } from './formatProjectPlan.ts'
-import { findLiveRevision } from './history.ts'
 import { canConfirm, showPlan } from './plan.ts'
 import { createProgressPrinter } from './progressPrinter.ts'
 import { recover } from './recover.ts'
@@ -97,15 +96,16 @@ async function showResult(
   report: Report,
   { replaces }: Request,
 ): Promise<number> {
-  const { options, terminal } = session
+  const { client, connectionId, options, terminal } = session
   const { stack } = plan
   const isProject = options.verb === 'up' || options.isBrief
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {
     if (options.quiet) return 0
     if (isProject && result.state === 'converged') {
-      const live = await findLiveRevision(session)
-      const subject = live ? `Revision ${live.number}` : stack
+      const target = { connectionId, stack, revision: result.revision ?? '' }
+      const live = await client.stacks.revision(target).catch(() => null)
+      const subject = live ? `Revision ${live.revision.number}` : stack
       const urls = addresses && formatList(addresses, MAX_LISTED_ADDRESSES)
       const text = unverified
         ? `${subject} is running. ${unverified}.${urls ? `\nAddress: ${urls}` : ''}`

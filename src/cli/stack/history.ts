@@ -81,10 +81,6 @@ export async function findRollbackTarget(session: Session): Promise<StackRevisio
   )
 }
 
-/** Never throws, because the deploy has succeeded. */
-export const findLiveRevision = async (session: Session): Promise<StackRevision | undefined> =>
-  (await readRevisions(session).catch(() => [])).find(({ outcome }) => outcome === 'converged')
-
 async function readRevisions({ client, connectionId, options: { stack }, startDeadline }: Session) {
   const revisions = await client.stacks.revisions({ connectionId, stack }, { signal: startDeadline() })
   if (revisions.length > 0) return revisions

@@ -44,7 +44,7 @@ async function deployProject() {
     expect(code, err).toBe(0)
     return [...requests]
   }
-  /** A busy computer can only add trips, so this returns the lowest count of a few ever more patient runs. */
+  /** A busy computer can only add trips, so this returns the lowest count of a few runs with longer waits. */
   async function countTrips(line: string, expected: number): Promise<number> {
     const server = await startSshServer({
       login: (context) => (context.method === 'publickey' ? context.accept() : context.reject(['publickey'])),
@@ -52,7 +52,8 @@ async function deployProject() {
     })
     onTestFinished(() => server.close())
     const counts: number[] = []
-    for (const quietMs of [40, 40, 80, 160, 320]) {
+    // The first `up` over SSH records another revision, because the engine is no longer local.
+    for (const quietMs of [40, 40, 40, 80, 160, 320]) {
       using relay = await startRoundTripRelay({ host: '127.0.0.1', port: server.port }, quietMs)
       const { code, err } = await project.run(`${line} --host-key ${getKeyFingerprint(server.hostKeys[0])}`, {
         env: { DOCKER_HOST: `ssh://me@127.0.0.1:${relay.port}` },
@@ -91,6 +92,8 @@ test.each([
   ['logs --tail 20', 11],
   ['history', 10],
   ['status shop', 11],
+  // One more than on a real swarm, because a simulated manager's identity is checked again.
+  ['up', 19],
 ])('%s takes %i round trips over SSH', async (line, expected) => {
   const { countTrips } = await deployProject()
   expect(await countTrips(line, expected)).toBe(expected)

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
+import { localImageName } from '../../../shared/apps/localImages.ts'
 import { FakeNode } from '../../../testing/backups/fakeNode.ts'
 import { errorResponse, fakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { detectShell } from '../../features/images/healthCheckSupport.ts'
@@ -58,6 +59,21 @@ test('a check for a shell removes only the leftovers of other such checks', asyn
   await abandonHelper(node, { name: 'other' })
   await detectShell(node.engine, 'web:1', signal)
   expect(listNames(node)).toEqual(['other'])
+})
+
+test.each([
+  [`${localImageName('shop_build')}@sha256:${'5'.repeat(64)}`, 2],
+  [`${localImageName('shop_build')}:555555555555`, 3],
+])('only a successful check of a digest for a shell is reused: %s', async (image, creates) => {
+  const fake = await fakeEngine(({ method, path }) => {
+    if (fake.requests.length === 1) return errorResponse(500, 'the disk is full')
+    return method === 'HEAD' ? { status: 404 } : { body: path.endsWith('/create') ? { Id: 'id' } : [] }
+  })
+  onTestFinished(() => fake.close())
+  await expect(detectShell(fake.engine, image, signal)).rejects.toThrow('the disk is full')
+  expect(await detectShell(fake.engine, image, signal)).toBe(false)
+  expect(await detectShell(fake.engine, image, signal)).toBe(false)
+  expect(fake.requests.filter(({ path }) => path.endsWith('/create'))).toHaveLength(creates)
 })
 
 test.each<[string, string, FakeResponse, number]>([

@@ -134,7 +134,18 @@ export class ClusterNodeConnections {
   }
 
   async host(node: string, signal: AbortSignal): Promise<Host> {
-    const { nodeId } = this.#knownNodes.get(node)
+    const { nodeId, way, own } = this.#knownNodes.get(node)
+    const { nodeId: saved, endpoint, isConfirmed } = this.#deps.route()
+    // The cluster connection shares the manager's SSH login, and keeps checking its identity.
+    const isShared = way === 'connection' && nodeId === saved && endpoint.kind === 'ssh' && !own
+    // The window also shows the results of a first test.
+    const isTested = this.#deps.transportDeps.isOneShot || this.#nodes.get(nodeId)?.state.state === 'ready'
+    if (isShared && isConfirmed && isTested && !this.#simulatedNodeIds.has(nodeId))
+      return this.#getSavedHost()
+    return this.#connect(nodeId, signal)
+  }
+
+  async #connect(nodeId: string, signal: AbortSignal): Promise<Host> {
     this.#assertNotDisconnected()
     const connection = this.#getNodeConnection(nodeId)
     const { state } = connection
@@ -144,8 +155,8 @@ export class ClusterNodeConnections {
 
   /** Connects to a node, and returns the endpoint and secrets that worked. */
   async route(node: string, signal: AbortSignal): Promise<RouteCandidate> {
-    await this.host(node, signal)
     const { nodeId, hostname } = this.#knownNodes.get(node)
+    await this.#connect(nodeId, signal)
     const route = this.#nodes.get(nodeId)?.candidate
     if (!route) throw new AppError('link.lost', `The connection to ${hostname} was closed.`)
     return route

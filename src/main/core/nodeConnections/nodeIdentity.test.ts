@@ -77,6 +77,25 @@ describe('an open connection', () => {
     await expect(links.host(id, 'n2', never)).rejects.toMatchObject({ code: 'nodeLink.otherMachine' })
   })
 
+  it.each([
+    ['n1', true, 'accepted'],
+    ['n1', false, 'nodeLink.otherMachine'],
+    ['n2', true, 'nodeLink.otherMachine'],
+  ])('to %s relies on the cluster connection (confirmed: %s): %s', async (node, isConfirmed, expected) => {
+    const fixture = await startNodes()
+    fixture.route = { ...fixture.route, nodeId: 'n1', isConfirmed }
+    const { address } = await fixture.links.host(id, node, never)
+    // Only a new check would notice this.
+    fixture.machines.set(address, { nodeId: 'n3' })
+    const now = performance.now.bind(performance)
+    vi.spyOn(performance, 'now').mockImplementation(() => now() + 5_000)
+    const result = await fixture.links.host(id, node, never).then(
+      () => 'accepted',
+      ({ code }: AppError) => code,
+    )
+    expect(result).toBe(expected)
+  })
+
   it('fails its test once another node responds at its address', async () => {
     const fixture = await startNodes()
     await fixture.links.host(id, 'n2', never)

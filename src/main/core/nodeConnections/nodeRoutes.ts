@@ -27,6 +27,8 @@ export interface CurrentRoute {
   readonly parked: boolean
   /** The node at this endpoint, or null if it has not been reached since Swarmdeck started. */
   readonly nodeId: string | null
+  /** True while the cluster connection reads the swarm from that node. */
+  readonly isConfirmed?: boolean
   /** The fallback manager in use while the saved endpoint is not responding. */
   readonly other: FallbackManager | null
 }

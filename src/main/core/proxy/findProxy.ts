@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { isTraefik, readProxySettings } from '../../../shared/network/proxyService.ts'
+import type { ServiceSpec } from '../../../shared/services/dockerSpec.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/actionTools.ts'
 import { parseGoDuration } from '../compose/load/units.ts'
@@ -41,6 +42,7 @@ type ProxyClusterState = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 
  * Prefers the Traefik that is on `currentNetwork`, so that a route stays with it, and then the managed one.
  * Returns null if no Traefik service has a Swarm or Docker provider.
  * Throws AppError `engine.failed` if Traefik's configuration file cannot be read.
+ * @param known the services that the caller has just read
  */
 export async function findProxy(
   engine: Engine,
@@ -48,6 +50,7 @@ export async function findProxy(
   tools: FindTools,
   signal: AbortSignal,
   currentNetwork: string | null = null,
+  known: ReadonlyArray<{ readonly id: string; readonly spec: ServiceSpec }> = [],
 ): Promise<Proxy | null> {
   const listNetworks = ({ networks }: Service) =>
     networks.flatMap((id) => state.networks.get(id) ?? []).filter(({ ingress }) => !ingress)
@@ -56,11 +59,11 @@ export async function findProxy(
     (findCurrent(service) ? 2 : 0) + (readProxySettings(service.labels) ? 1 : 0)
   const candidates = [...state.services.values()].filter(({ image }) => isTraefik(image))
   for (const service of candidates.sort((a, b) => rank(b) - rank(a))) {
+    const read = async () => (await orNull(readService(engine, service.id, signal)))?.Spec
+    const spec = known.find(({ id }) => id === service.id)?.spec ?? (await read())
     // The service was removed after the snapshot was taken.
-    const inspected = await orNull(readService(engine, service.id, signal))
-    if (inspected === null) continue
-    const { Spec: spec } = inspected
-    const container = containerSpecSchema.parse(spec.TaskTemplate.ContainerSpec ?? {})
+    if (spec === undefined) continue
+    const container = containerSpecSchema.parse(spec.TaskTemplate?.ContainerSpec ?? {})
     const isManaged = readProxySettings(service.labels) !== null
     const options = isManaged
       ? parseTraefikArgs(container.Args)

@@ -16,6 +16,7 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openProxy } from './proxyCommand.ts'
 import { raceAbort } from './raceAbort.ts'
 import type { SharedLogin } from './sharedLogin.ts'
+import { openSpareChannels } from './spareChannels.ts'
 import { SshSession } from './sshSession.ts'
 import { openTcp, resolveAddress } from './tcp.ts'
 import { getSshPool } from './sshPool.ts'
@@ -128,7 +129,7 @@ async function connectHop(
     session = new SshSession({ ...login, before: jump.session, forgetLogin: () => shared.retire() })
     // The system's ssh reports a refused channel only when it is used.
     if (chain.opensDocker && hop.index === 0 && !login.client.isSystemSsh)
-      session.sockets.prepare(endpoint.socket)
+      session.openSocket = openSpareChannels(session.openSocket, endpoint.socket)
     // sshd responds only after it has run the login scripts. A heartbeat would take that for an outage.
     await raceAbort(session.ping(true), attempt.signal)
     if (session.isClosed) throw new AppError('link.lost', `${name} closed the connection after the login.`)

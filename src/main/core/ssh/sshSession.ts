@@ -3,7 +3,6 @@ import type { Duplex } from 'node:stream'
 import { CommandSlots } from './commandSlots.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
-import { SpareChannels } from './spareChannels.ts'
 
 interface SessionOptions {
   readonly client: HopClient
@@ -41,7 +40,8 @@ export class SshSession {
   readonly interaction: SessionOptions['interaction']
   readonly forgetLogin: () => void
   readonly slots: CommandSlots
-  readonly sockets: SpareChannels
+  /** `client.streamLocal`, or a function that first takes the channels that were opened ahead. */
+  openSocket: HopClient['streamLocal'] = (path, signal) => this.client.streamLocal(path, signal)
   /**
    * Whether the server allows forwarding to Unix sockets. Docker requests over a forwarded socket do not count
    * against sshd's MaxSessions limit.
@@ -68,7 +68,6 @@ export class SshSession {
     this.interaction = interaction
     this.forgetLogin = forgetLogin
     this.slots = new CommandSlots(client.isSystemSsh ? SYSTEM_SSH_MAX_SESSIONS : Infinity)
-    this.sockets = new SpareChannels(client)
     this.#stream = stream
     stream.on('data', ({ length }: Buffer) => {
       this.#bytesRead += length

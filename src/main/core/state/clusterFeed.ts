@@ -60,7 +60,7 @@ export class ClusterFeed {
     },
   })
   readonly #inspector: HealthCheckInspector | undefined
-  readonly #isOneShot: boolean
+  readonly isOneShot: boolean
   #requestedAt = performance.now()
 
   /** Starts reading automatically whenever the connection is up. */
@@ -68,7 +68,7 @@ export class ClusterFeed {
     const { nodeEngine, isOneShot = false } = options
     this.#inspector =
       nodeEngine && new HealthCheckInspector({ nodeEngine, onCorrection: (id) => this.refresh(id) })
-    this.#isOneShot = isOneShot
+    this.isOneShot = isOneShot
     this.#store = new SnapshotStore(connection.state)
     this.#serviceReader = new ServiceStateReader({
       engine: () => connection.engine(),
@@ -156,7 +156,7 @@ export class ClusterFeed {
     this.#markWatched()
     // Stopped containers are not inspected until the first poll.
     const isReady = () =>
-      this.#sync.isFullySynced && (!this.#isOneShot || this.#sync.poller?.hasPolled === true)
+      this.#sync.isFullySynced && (!this.isOneShot || this.#sync.poller?.hasPolled === true)
     return this.#waitForState(signal, () => (isReady() ? this.state : null))
   }
 
@@ -335,7 +335,7 @@ export class ClusterFeed {
     this.#requestedAt = performance.now()
     this.loadAllTasks()
     const { poller } = this.#sync
-    const isPolled = !this.#nodeStreams.coversAllNodes && !this.#isOneShot && !this.#store.hasWatchers
+    const isPolled = !this.#nodeStreams.coversAllNodes && !this.isOneShot && !this.#store.hasWatchers
     const services = isPolled && (!wasWatched || (poller?.serviceListAgeMs ?? 0) > UNWATCHED_POLL_MS)
     if (wasWatched && !services) return
     poller?.request({ services, nodes: true })

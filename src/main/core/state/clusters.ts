@@ -160,6 +160,7 @@ export class Clusters {
       secrets: this.#list.secretsOf(saved),
       parked: this.#disconnected.has(id),
       nodeId: open?.savedNode ?? null,
+      isConfirmed: open?.feed.fresh === true && open.link.other === null,
       other: open?.link.other ?? null,
     }
   }

@@ -1,5 +1,6 @@
 // Detects which kinds of health check an image supports.
 import { z } from 'zod'
+import { parseBuiltImage } from '../../../shared/apps/localImages.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
 import { list, numberOrZero } from '../../core/docker/fieldSchemas.ts'
@@ -33,8 +34,18 @@ export async function readImageConfig(engine: Engine, image: string, signal: Abo
   return { check: check?.Test[0]?.startsWith('CMD') ? check : undefined, entrypoint, command }
 }
 
+/** By the digest of a built image, whose files never change. */
+const probes = new Map<string, Promise<boolean>>()
+
+export function detectShell(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
+  const probe = () => probeShell(engine, image, signal)
+  const result = probes.get(image)?.catch(probe) ?? probe()
+  if (parseBuiltImage(image)?.isPinned) probes.set(image, result)
+  return result
+}
+
 /** Creates a temporary container from the image, which is never started. */
-export async function detectShell(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
+async function probeShell(engine: Engine, image: string, signal: AbortSignal): Promise<boolean> {
   const options = { image, about: `image ${image}`, logins: null }
   await using helper = await startHelper(engine, { ...options, purpose: 'probe', needs: 'files' }, signal)
   const container = { name: image, node: '', id: helper.id, isRunning: false, engine }

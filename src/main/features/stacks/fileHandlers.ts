@@ -34,8 +34,10 @@ export function stackFileHandlers(clusters: Clusters, stacks: StackTools): Stack
       { connectionId, source, stack, choices, project, edited, isShellEnv },
       { caller, signal },
     ) => {
-      const { info, nodes } = await clusters.get(connectionId).feed.synced(signal)
-      await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
+      const { feed } = clusters.get(connectionId)
+      const { info, nodes } = await feed.synced(signal)
+      // `up` has just read the history.
+      if (!feed.isOneShot) await stacks.history.sync(connectionId, stack, signal, { ifChanged: true })
       const history = stacks.revisions.listAll(info?.swarmId ?? '', stack)
       const [last, ...earlier] = history.filter(({ revision }) => !revision.filesUnavailable)
       const record = last && project === undefined ? readProjectRecord(last.document.source) : null

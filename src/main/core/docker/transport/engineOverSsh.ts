@@ -70,7 +70,7 @@ export async function openSsh(
  * Throws AppError `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`,
  * `docker.tooNew` or `docker.notAnEngine`.
  * @param sessions The number of SSH sessions that dial-stdio may use for API requests. Pings use one more.
- * @param sockets A cluster's link lends its dial-stdio processes to the node connection of the same manager.
+ * @param sockets A cluster's link lends its dial-stdio processes, or its API version, to the node connection of the same manager.
  */
 export async function connectEngineOverSsh(
   ssh: SshLink,
@@ -93,7 +93,7 @@ export async function connectEngineOverSsh(
       const link = await createEngineLink(
         {
           ...method,
-          ...(agents && (sockets === 'lend' ? { lendTo: agents } : { borrowFrom: agents })),
+          ...(sockets === 'lend' ? { lendTo: agents } : { borrowFrom: agents }),
           dial: () => new ChannelSocket(open, (bytes) => (bytesRead += bytes)),
           bytesRead: () => bytesRead + ssh.pollCongestion(),
           maxTerminals: () => ssh.maxTerminals,
@@ -152,7 +152,7 @@ interface ConnectionMethod {
   readonly via: LinkVia
   readonly open: (signal: AbortSignal) => Promise<Channel>
   readonly maxSockets?: number
-  readonly agents?: Set<TransportAgent>
+  readonly agents: Set<TransportAgent>
 }
 
 async function* listConnectionMethods(
@@ -164,6 +164,7 @@ async function* listConnectionMethods(
   const forwarded = (path: string): ConnectionMethod => ({
     via: 'ssh-stream',
     open: (stop) => ssh.streamLocal(path, stop),
+    agents: ssh.getSharedAgents(path),
   })
   yield forwarded(configuredSocket)
   const contextSocket =

@@ -46,7 +46,7 @@ export interface EngineTransport {
   readonly maxTerminals?: () => number
   /** With `maxSockets`, registers a function that closes one idle socket. Returns an unsubscribe function. */
   onSocketsScarce?(closeIdle: () => boolean): () => void
-  /** With `maxSockets`, the link adds its agent to this set while it is open. */
+  /** The link adds its agent to this set while it is open. */
   readonly lendTo?: Set<TransportAgent>
   /** The `lendTo` set of other links to the same engine. */
   readonly borrowFrom?: ReadonlySet<TransportAgent>
@@ -66,7 +66,9 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
   try {
     // If sockets are limited, the ping gets the first one. Otherwise, a wait for a socket would look like an outage.
     const isLimited = transport.maxSockets !== undefined
-    const { apiVersion, engineVersion } = await negotiate(isLimited ? pingAgent : agent, signal)
+    const lender = isLimited ? undefined : transport.borrowFrom?.values().find((each) => each.isAlive)
+    agent.versions = lender?.versions ?? (await negotiate(isLimited ? pingAgent : agent, signal))
+    const { apiVersion, engineVersion } = agent.versions
     const unsubscribe = isLimited ? transport.onSocketsScarce?.(() => agent.closeIdleSocket()) : undefined
     transport.lendTo?.add(agent)
     return {

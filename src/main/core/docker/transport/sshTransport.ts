@@ -99,7 +99,7 @@ export class SshLink {
     return () => void this.#group.idleClosers.delete(closeIdle)
   }
 
-  /** Returns the same set to all links that run `command` over this SSH session. */
+  /** Returns the same set to all links that run `command`, or forward the socket of that name, over this SSH session. */
   getSharedAgents(command: string): Set<TransportAgent> {
     const byCommand = sharedAgents.get(this.#session) ?? new Map<string, Set<TransportAgent>>()
     const agents = byCommand.get(command) ?? new Set()
@@ -152,7 +152,7 @@ export class SshLink {
 
   /** Opens a channel to a Unix socket on the remote host (direct-streamlocal@openssh.com). */
   async streamLocal(path: string, signal: AbortSignal): Promise<Channel> {
-    const channel = await this.#session.sockets.open(path, this.#untilClosed(signal))
+    const channel = await this.#session.openSocket(path, this.#untilClosed(signal))
     this.#session.forwardsSockets = true
     return this.#track(channel)
   }

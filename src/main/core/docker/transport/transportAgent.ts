@@ -3,6 +3,7 @@ import http from 'node:http'
 import type { Duplex } from 'node:stream'
 import { inspect } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
+import type { NegotiatedVersions } from '../connection/negotiateApiVersion.ts'
 import { isQuickRequest, SocketRationer } from './socketRationer.ts'
 
 declare module 'node:http' {
@@ -33,6 +34,7 @@ const RECENT_RESPONSE_MS = 2000
  * up to 8 s for a free socket. `dial` must be synchronous for Node to enforce that limit.
  */
 export class TransportAgent extends http.Agent {
+  versions: NegotiatedVersions | undefined
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
   readonly #queueTimer: NodeJS.Timeout | null

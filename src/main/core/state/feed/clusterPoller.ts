@@ -20,6 +20,7 @@ import {
   MAX_BATCHED_SERVICES,
   listTasksOf,
   findServicesOnNodes,
+  prefetchStackTasks,
   tasksByService,
 } from '../read/tasksByService.ts'
 import { reuseIfEqual } from './reuseUnchanged.ts'
@@ -197,6 +198,8 @@ export class ClusterPoller {
     const readAllTasks =
       readAll && this.#onlyStack === undefined && countTasks(current()) <= MAX_TASKS_TO_REREAD
     const readNetworksAndInfo = requested.rest || now - this.#networksAndInfoAt >= restMs
+    const stack = readAll ? this.#onlyStack : undefined
+    const getStackTasks = stack === undefined ? null : prefetchStackTasks(this.#engine, stack, signal)
     const [raw, nodes, networks, info, rawTasks] = await Promise.all([
       readServices ? this.#fetchServices(signal) : this.#fetchServicesById(outdatedIds, signal),
       readNodes ? this.#fetchNodes(signal) : null,
@@ -221,19 +224,15 @@ export class ClusterPoller {
     apply(snapshot)
     const { state, tasksOf } = current()
     // The first poll follows a read of all tasks, and a command waits for it.
-    const isSampled = readServices || (samplesTasks && this.#hasPolled)
+    const isSampled = getStackTasks === null && (readServices || (samplesTasks && this.#hasPolled))
     const due = new Set(this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), isSampled))
     // A regular poll postpones some services if many have changed.
     if (readAll)
-      for (const { id, stack } of state.services.values())
-        if (stack === this.#onlyStack || this.#scheduler.isDirty(id)) due.add(id)
+      for (const each of state.services.values())
+        if (each.stack === stack || this.#scheduler.isDirty(each.id)) due.add(each.id)
+    const services = [...due].flatMap((id) => state.services.get(id) ?? [])
     const tasks = await (rawTasks === null
-      ? listTasksOf(
-          this.#engine,
-          [...due].flatMap((id) => state.services.get(id) ?? []),
-          state.nodes,
-          signal,
-        )
+      ? (getStackTasks?.(services, state.nodes) ?? listTasksOf(this.#engine, services, state.nodes, signal))
       : selectChangedTasks(rawTasks, current(), due))
     // If a service was scaled down during this poll, its old spec would make the removed tasks look missing.
     const lateIds = [...this.#outdatedIds].filter((id) => tasks.has(id))

@@ -14,6 +14,7 @@ import {
   buildDockerfile,
   buildOnNode,
   copyImage,
+  detectShell,
   readDockerfile,
   type BuildFunction,
 } from '../../images/index.ts'
@@ -24,20 +25,22 @@ import {
   locateImages,
   readNodeImages,
   type LocatedImage,
+  type NamedSpec,
 } from './locateImages.ts'
 import { withPrefix } from './nameBuilds.ts'
 import { withPlannedInput } from './plannedInputs.ts'
 import type { ImageWork, PlannedBuild } from './imageWork.ts'
 
-/** Nothing is copied unless every build succeeds. */
+/** Nothing is copied unless every build succeeds. See `createCopyStep` for `isProbed`. */
 export function createImageSteps(
   { images, services }: { readonly images?: ImageWork; readonly services: readonly DesiredService[] },
   tools: ActionTools,
+  isProbed?: (service: NamedSpec) => boolean,
 ): Step[] {
   const builds = (images?.builds ?? []).map((build, _, all) => createBuildStep(build, all.length > 1, tools))
   if (services.every(({ spec }) => parseBuiltImage(imageOf(spec)) === null)) return builds
   const needs = builds.flatMap(({ id }) => id ?? [])
-  return [...builds, { ...createCopyStep(services, tools), needs, facts: { isBuild: true } }]
+  return [...builds, { ...createCopyStep(services, tools, isProbed), needs, facts: { isBuild: true } }]
 }
 
 function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: ActionTools): Step {
@@ -89,9 +92,11 @@ function createBuildStep(planned: PlannedBuild, isOneOfSeveral: boolean, tools: 
   }
 }
 
+/** @param isProbed true if the next plan needs to know whether the service's image has a shell */
 export const createCopyStep = (
   services: ReadonlyArray<Pick<DesiredService, 'name' | 'spec' | 'image'>>,
   tools: ActionTools,
+  isProbed: (service: NamedSpec) => boolean = () => false,
 ): Step => ({
   title: 'Copy the images to the nodes',
   async *run(steps, stop) {
@@ -99,6 +104,7 @@ export const createCopyStep = (
       const nodes = await listNodes(await steps.engine(stop), stop)
       const [copiedTo, skipped] = [new Set<string>(), new Set<string>()]
       for (const located of locateImages(services, nodes, await readNodeImages(nodes, tools, stop))) {
+        if (located.services.some(isProbed)) startProbe(located, tools, stop).catch(() => {})
         const tag = services.find((each) => located.services.includes(each))?.image ?? ''
         const { received, missing } = yield* streamOutput((log) =>
           distribute(located, tag, { tools, steps, log }, stop),
@@ -116,6 +122,11 @@ export const createCopyStep = (
     }
   },
 })
+
+async function startProbe({ image, holders }: LocatedImage, tools: ActionTools, signal: AbortSignal) {
+  const host = holders[0] && (await tools.nodeHost(holders[0].id, signal))
+  if (host && !host.simulated) await detectShell(await host.engine(signal), image, signal)
+}
 
 /** Throws if the nodes that did not get the image leave a service without a node. */
 async function distribute(

@@ -1,11 +1,11 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { MemorySwarm } from '../../../../testing/engine/memorySwarm.ts'
 import { stub } from '../../../../testing/stub.ts'
 import type { SiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
-import { deployPlan } from './deployStack.ts'
+import { deployPlan, requestLive } from './deployStack.ts'
 import { runDeploySteps } from './deploySteps.ts'
 
 it.each([
@@ -25,6 +25,19 @@ it.each([
     )
   await expect(deploy({ plan, replacement: {} })).rejects.toMatchObject({ code })
   await expect(deploy({ plan })).rejects.toMatchObject({ code: 'stack.blocked' })
+})
+
+it.each([
+  [0, true],
+  [2_000, false],
+])('reuses the early read under the lock after %i ms: %s', async (delayMs, isReused) => {
+  const { engine, signal } = new MemorySwarm().context()
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(0)
+  onTestFinished(() => clock.mockRestore())
+  const getLive = requestLive(engine, stub({ plan: { stack: 'shop' }, services: [] }), signal)
+  const early = await getLive()
+  clock.mockReturnValue(delayMs)
+  expect((await getLive()) === early).toBe(isReused)
 })
 
 it.each(['converged', 'failed'] as const)('ends a conversion as %s if its check does', async (state) => {

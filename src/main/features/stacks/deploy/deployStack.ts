@@ -21,10 +21,12 @@ import { clusterTime } from '../../../core/state/clusterState.ts'
 import { markGenerated } from '../plan/generatedObjects.ts'
 import { createImageSteps } from '../build/imageSteps.ts'
 import { createPullStep } from '../build/pullStep.ts'
+import { hasPortCheck } from '../plan/taskDefaults.ts'
 import { TASK_DEFAULT_FIELD } from '../plan/updateDefaults.ts'
 
 /** Listing a container's changes can take a minute, so a deploy trusts a plan that is newer than this. */
 const FILE_CHECK_VALID_MS = 30_000
+const LIVE_READ_VALID_MS = 2_000
 
 const BUILT_FIELD = /^(?:image$|placement\.constraints$|platforms\.)/
 const FORWARDED_ADVICE =
@@ -68,9 +70,28 @@ export function deployPlan(
   return deployInTurn(
     { stack, action, preparation },
     { engine, tools, signal },
-    async (current, each, turn) =>
-      startDeploy(current, await refreshPlan(pendingPlan, turn, tools, each), action, { tools, turn }, each),
+    async (current, each, turn) => {
+      const early = turn.hasWaited ? undefined : requestLive(current, pendingPlan, each)
+      const next = await refreshPlan(pendingPlan, turn, tools, each)
+      return startDeploy(
+        current,
+        next,
+        action,
+        { tools, turn },
+        each,
+        next === pendingPlan ? early : undefined,
+      )
+    },
   )
+}
+
+/** Starts the read under the lock. The result repeats it if other work, such as a site check, took long. */
+export function requestLive(engine: Engine, { plan: { stack }, services }: PendingPlan, signal: AbortSignal) {
+  const configs = services.flatMap(({ spec }) => usedObjects(spec).configs)
+  const read = () => readLiveSwarm(engine, signal, { stack, configs })
+  const [requestedAt, early] = [performance.now(), read()]
+  early.catch(() => {})
+  return () => (performance.now() - requestedAt < LIVE_READ_VALID_MS ? early : read())
 }
 
 /** Runs `steps`, and then plans and deploys the stack under its lock. */
@@ -93,7 +114,11 @@ export const deployAfter = (
 const prepareImages = (pending: PendingPlan, tools: StackActionTools): Preparation => ({
   kind: 'preparation',
   steps: [
-    ...createImageSteps(pending, tools),
+    ...createImageSteps(
+      pending,
+      tools,
+      ({ spec }) => pending.plan.builds !== undefined && hasPortCheck(spec),
+    ),
     ...(pending.images?.pulls ?? []).map((each) => createPullStep(each, tools)),
   ],
   revision: pending.newestRevision?.id,
@@ -106,12 +131,14 @@ async function refreshPlan(
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { id, connectionId, stack } = pending.plan
-  await stacks.history.sync(connectionId, stack, signal)
-  const newest = stacks.revisions.listAll(pending.swarmId, stack)[0]?.revision
+  // After a preparation, the next plan reads the history.
+  if (preparation === undefined || !pending.planAgain) await stacks.history.sync(connectionId, stack, signal)
+  const getNewest = () => stacks.revisions.listAll(pending.swarmId, stack)[0]?.revision
   const planned = pending.newestRevision
-  if (!hasWaited && newest?.id === planned?.id && planned?.outcome !== 'running') return pending
+  if (!hasWaited && getNewest()?.id === planned?.id && planned?.outcome !== 'running') return pending
   const builds = preparation && pending.plan.builds
   const next = await pending.planAgain?.(signal, preparation !== undefined)
+  const newest = getNewest()
   const built = builds?.flatMap(({ services }) => services.map((key) => scopedName(stack, key))) ?? []
   if (next !== undefined) stacks.plans.drop(next.plan.id)
   // A removal adds no revision, and a build does not hold the lock.
@@ -163,6 +190,7 @@ export async function startDeploy(
   action: Action,
   { tools, turn }: { readonly tools: StackActionTools; readonly turn: Turn },
   signal: AbortSignal,
+  getLive = requestLive(engine, pendingPlan, signal),
 ): Promise<AcceptedDeploy | Preparation> {
   const { plan, replacement, images, newDomains = [], repeatedDomains = [] } = pendingPlan
   const checked = await checkReplacement(pendingPlan, signal)
@@ -193,8 +221,7 @@ export async function startDeploy(
     isIdle && !isRepair && newDomains.length + repeatedDomains.length === 0
       ? undefined
       : await tools.guardSites?.({ services, unchanged, newDomains, repeatedDomains, isRepair }, signal)
-  const configs = pendingPlan.services.flatMap(({ spec }) => usedObjects(spec).configs)
-  const live = await readLiveSwarm(engine, signal, { stack: plan.stack, configs })
+  const live = await getLive()
   assertPlanIsCurrent(pendingPlan, live)
   const proposal = proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed)
   await tools.preflight(
@@ -226,7 +253,11 @@ export async function startDeploy(
   for (const { message, hint } of plan.findings.filter(keepsOldFiles))
     tools.addAdvice?.({ text: `${message} ${hint}` })
   if (newDomains.length > 0) tools.addAdvice?.({ text: FORWARDED_ADVICE })
-  const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
+  const publishing = tools.stacks.history.publish(tools.connection.id, plan.stack)
+  // Without a new revision, only a time is written. The deploy continues, and the lock's release waits for it.
+  const isRepeat = newest !== undefined && version() === newest.id
+  if (isRepeat) void publishing.then((warnings) => warnings.forEach((text) => tools.addAdvice?.({ text })))
+  const historyWarnings = isRepeat ? [] : await publishing
   return {
     kind: 'started',
     target: { kind: 'stack', id: null, name: plan.stack },

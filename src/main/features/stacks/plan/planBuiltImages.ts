@@ -54,7 +54,7 @@ export async function planBuiltImages(
     return { requests, state, builds: [], needsCopies: false, reachable: [], findings: [] }
 
   const nodes = [...state.nodes.values()]
-  const found = await readNodeImages(nodes, deps, signal)
+  const found = await (deps.nodeImages ?? readNodeImages(nodes, deps, signal))
   const deployed = new Map(
     live.services
       .filter(({ spec }) => parseBuiltImage(imageOf(spec)) !== null)

@@ -58,9 +58,6 @@ export async function planSource(
   const { loader = createStackLoader() } = request
   const load = async (source: StackSource) => assertValid(await loader(source, signal), request)
   const { builds: resolved } = await load(request.source)
-  // A plan with builds reads the nodes' images later, and reports any error then.
-  if (resolved.size > 0 && context.state.info)
-    context.stacks.nodeHost(request.connectionId, context.state.info.nodeId, signal).catch(() => {})
   const named = await nameBuilds(request.source, { ...request, git: context.stacks.git, resolved }, signal)
   const unrouted = withRoutes(named.source, {})
   const original = await load(unrouted)

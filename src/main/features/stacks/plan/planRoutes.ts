@@ -172,11 +172,11 @@ function readRunningRoute({ live, request }: Planning, key: string) {
 
 /** If Traefik cannot be read, existing domains keep their labels, so that other changes can still be deployed. */
 async function chooseProxy(
-  { engine, state, request, nodeHost, signal }: Planning,
+  { engine, state, live, request, nodeHost, signal }: Planning,
   needsLabels: boolean,
   currentNetwork: string | null,
 ): Promise<{ proxy: Proxy | null; settings?: ProxySettings; problem?: PlanFinding }> {
-  const found = await findProxy(engine, state, { nodeHost }, signal, currentNetwork).catch(
+  const found = await findProxy(engine, state, { nodeHost }, signal, currentNetwork, live.services).catch(
     (error: unknown) => {
       if (needsLabels || signal.aborted) throw error
     },

@@ -12,6 +12,7 @@ import type { StackLoader } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { readNodeImages } from '../build/locateImages.ts'
 import type { LostVariables } from '../revisions/inheritedVariables.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
@@ -107,6 +108,10 @@ export async function startPlanning(
   const { engine, state, stacks } = context
   const { connectionId, stack, replacedProject } = request
   const configs = Object.entries(file.configs).map(([key, config]) => engineName(stack, key, config))
+  const nodeHost = (nodeId: string, each: AbortSignal) => stacks.nodeHost(connectionId, nodeId, each)
+  const hasBuilds = file.services.some(({ image }) => parseBuiltImage(image) !== null)
+  const nodeImages = hasBuilds ? readNodeImages([...state.nodes.values()], { nodeHost }, signal) : undefined
+  nodeImages?.catch(() => {})
   const [live] = await Promise.all([
     readLiveSwarm(engine, signal, { configs }),
     stacks.history.sync(connectionId, stack, signal),
@@ -133,7 +138,8 @@ export async function startPlanning(
     uses: () => stacks.images.list(state.info?.swarmId ?? ''),
     scaledByLoad: stacks.scaledByLoad(connectionId),
     lastLocation: (serviceId: string) => stacks.lastLocation(connectionId, serviceId),
-    nodeHost: (nodeId: string, each: AbortSignal) => stacks.nodeHost(connectionId, nodeId, each),
+    nodeHost,
+    nodeImages,
     imageCache: new Map<string, LookedUpImage>(),
     inspect: (query: NodeQuery) => stacks.nodes(connectionId, stack, { ...query, replacedProject }, signal),
   }

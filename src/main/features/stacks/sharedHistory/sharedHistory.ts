@@ -275,18 +275,17 @@ export class SwarmHistory implements SharedHistory {
     signal: AbortSignal,
   ): Promise<StackRecords | null> {
     const { clusters, stores } = this.#deps
-    await clusters.engine(connectionId, signal)
+    const engine = await clusters.engine(connectionId, signal)
     const { feed } = clusters.get(connectionId)
     const followed = this.#followed.get(connectionId)
+    // Mark the stack before the request, so that an event during the request clears the mark.
+    followed?.current.add(key)
     try {
       const prefixes = [RECORD_PREFIX + key, VALUES_PREFIX + key, LOCK_PREFIX + key, DISABLED_NAME]
-      const list = async () =>
-        listInternalConfigs(await clusters.engine(connectionId, signal), prefixes, signal)
-      // A command does not wait for its first read of the cluster. It follows no events, which may restart with that read.
-      const early = followed === undefined ? list().catch(() => null) : null
+      const list = () => listInternalConfigs(engine, prefixes, signal)
+      // This request does not wait for the cluster's first read. That read explains a failure, or outlasts a restart.
+      const early = feed.fresh ? null : list().catch(() => null)
       const swarmId = (await feed.partiallySynced(signal)).info?.swarmId ?? ''
-      // Mark the stack before the request, so that an event during the request clears the mark.
-      followed?.current.add(key)
       const configs = (await early) ?? (await list())
       const records = parseRecords(configs, RECORD_PREFIX)
       const stack = name ?? records[0]?.stack
