@@ -87,3 +87,27 @@ it('does not build a partial result for each node, or delay the final one', asyn
   await Promise.all([read(), vi.runAllTimersAsync()])
   expect(times).toEqual([0, 100, 200, 300, 400, 499])
 })
+
+it('queries the nodes during another request, whose wait does not delay partial results', async ({
+  signal,
+}) => {
+  const after = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms))
+  const nodeQuery = {
+    nodes: [sampleNode({ id: '400' }), sampleNode({ id: '9000' })],
+    tools: { nodeHost: async () => fakeHost({ engine: fake.engine }) },
+    subject: '',
+    timeoutMs: 15_000,
+    alongside: after(200),
+    query: (_: Engine, { id }: { id: string }) => after(Number(id)),
+  }
+  const start = Date.now()
+  const times: number[] = []
+  const read = async () => {
+    for await (const _ of queryNodes(nodeQuery, signal)) {
+      await nodeQuery.alongside
+      times.push(Date.now() - start)
+    }
+  }
+  await Promise.all([read(), vi.runAllTimersAsync()])
+  expect(times).toEqual([200, 400, 9000])
+})

@@ -30,6 +30,8 @@ export interface NodeQuery<T> {
   readonly subject: string
   /** Applies to each node separately. */
   readonly timeoutMs: number
+  /** A request that runs at the same time. The first result waits for it, and its error is thrown. */
+  readonly alongside?: Promise<unknown>
   readonly query: (engine: Engine, node: SwarmNode, signal: AbortSignal) => Promise<T>
 }
 
@@ -45,7 +47,7 @@ export interface NodeQueryResults<T> {
  * responded or `signal` aborts. If a node fails, its error is reported in `readings` instead of thrown.
  */
 export async function* queryNodes<T>(
-  { nodes: unsortedNodes, tools, subject, timeoutMs, query }: NodeQuery<T>,
+  { nodes: unsortedNodes, tools, subject, timeoutMs, alongside, query }: NodeQuery<T>,
   signal: AbortSignal,
 ): AsyncGenerator<NodeQueryResults<T>> {
   const nodes = unsortedNodes.toSorted((a, b) => a.hostname.localeCompare(b.hostname))
@@ -96,6 +98,7 @@ export async function* queryNodes<T>(
   }
   try {
     const all = Promise.all(nodes.map(queryAndRecord))
+    if (alongside) await alongside
     for (;;) {
       const next = new Promise<void>((resolve) => {
         notifyChange = resolve

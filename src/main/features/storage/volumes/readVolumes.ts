@@ -24,20 +24,21 @@ export interface ReadVolumesDeps {
 }
 
 /**
- * Yields an initial result immediately, then an update after each node responds. Throws only if the
- * request to the manager fails.
+ * Yields an initial result when the services are read, then an update after each node responds. Throws only if
+ * the request to the manager fails.
  */
 export async function* readVolumes(
   { engine, state, tools, mounts: providedMounts, onContainers }: ReadVolumesDeps,
   sized: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<VolumeInventory> {
-  const mounts = providedMounts ?? (await readServiceMounts(engine, signal))
+  const mounts = Promise.resolve(providedMounts ?? readServiceMounts(engine, signal))
   const query = {
     nodes: [...state.nodes.values()].filter(({ id }) => state.dataFacts?.rejoined?.has(id) !== true),
     tools,
     subject: 'the volumes',
     timeoutMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
+    alongside: mounts,
     query: async (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) => {
       const containers = listNodeContainers(nodeEngine, deadline)
       const volumes = await listNodeVolumes(nodeEngine, sized, deadline, containers)
@@ -50,7 +51,9 @@ export async function* readVolumes(
       answer.map((volume) => ({ ...volume, nodeId: node.id, hostname: node.hostname })),
     )
     const readNodes = new Set(found.map(({ node }) => node.id))
-    const groups = groupVolumes(volumes, mounts, state).map((each) => withLiveCopies(each, state, readNodes))
+    const groups = groupVolumes(volumes, await mounts, state).map((each) =>
+      withLiveCopies(each, state, readNodes),
+    )
     yield { nodes: [...readings], volumes: groups, sized, ended }
   }
 }
