@@ -198,7 +198,7 @@ It was down for ${downtime.toFixed(1)} s and lost ${lost} requests. That is its 
 
 For A, over the slow link. Medians of ${COMMAND_RUNS} runs, with Swarmdeck's ratio to each other tool. CPU time is that of this computer's processes, without the shared connection's.
 
-In a swarm with 5 services:
+A baseline is another build, from \`BENCH_BASELINE\`. In a swarm with 5 services:
 
 ${commands}
 
