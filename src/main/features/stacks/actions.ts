@@ -1,5 +1,4 @@
 // Deploys, restores, stops, starts and removes stacks.
-import { summarizePlan } from '../../../shared/compose/planSummary.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
@@ -7,7 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { adoptStack } from './adoptStack.ts'
 import { deployNewest, deployNewestPreview } from './autoDeploy/deployLatestCommit.ts'
-import { deployPreview, planConsequences } from './deploy/deployPreview.ts'
+import { deployPreview, introducePlan, planConsequences } from './deploy/deployPreview.ts'
 import { deployStack } from './deploy/deployStack.ts'
 import { removeStack } from './removal/removeStack.ts'
 import { stackRemovalPreview } from './removal/stackRemovalPreview.ts'
@@ -73,7 +72,7 @@ async function restorePreview(
   const { number } = targetRevision.revision
   return {
     title: `Roll back to revision ${number} of ${action.stack}?`,
-    intro: summarizePlan(pendingPlan.plan),
+    intro: introducePlan(pendingPlan.plan),
     consequences: planConsequences(pendingPlan.plan),
     dataRisks: pendingPlan.plan.dataRisks,
     outageRisks: pendingPlan.plan.outageRisks,

@@ -20,7 +20,7 @@ export async function deployPreview(
   const isRemoving = plan.items.some(({ verb }) => verb === 'remove')
   return {
     title: `Deploy ${plan.stack}?`,
-    intro: summarizePlan(plan),
+    intro: introducePlan(plan),
     consequences: planConsequences(plan),
     dataRisks: plan.dataRisks,
     outageRisks: plan.outageRisks,
@@ -31,6 +31,17 @@ export async function deployPreview(
     note: plan.revision === null ? null : `You can undo this by rolling back to revision ${plan.revision}.`,
   }
 }
+
+/** Starts with the addresses that will start or stop working. */
+export const introducePlan = (plan: StackPlan): string =>
+  [
+    ...plan.findings.flatMap(({ severity, code, message, hint }) =>
+      severity === 'note' && code === 'plan.domain' ? [message, hint] : [],
+    ),
+    summarizePlan(plan),
+  ]
+    .filter(Boolean)
+    .join(' ')
 
 /** Returns the plan's errors and warnings, followed by one line for each kind of change. */
 export function planConsequences({ items, findings }: StackPlan): Consequence[] {

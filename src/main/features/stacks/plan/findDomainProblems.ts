@@ -59,7 +59,9 @@ export function findDomainProblems(
     if (describeAccess(before) === describeAccess(route) && before?.port === port) return []
     const closed = ports.filter((each) => each.target === port && each.protocol !== 'udp')
     const closes = closed.length > 0 && before?.port !== port
-    const message = `Traefik will route ${formatList(listAddresses(route))} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.${describeOptions(route)}`
+    const kept = new Set([...addresses.values()].flatMap((each) => listAddresses(each)))
+    const dropped = before ? listAddresses(before).filter((each) => !kept.has(each)) : []
+    const message = `Traefik will route ${formatList(listAddresses(route))} to port ${port} of ${name}${closes ? ', which is then no longer published' : ''}.${describeOptions(route)}${dropped.length > 0 ? ` ${formatList(dropped)} will no longer be routed there.` : ''}`
     const isForeign = route.network !== '' && route.network !== proxyNetwork.name
     const taken = ports.filter(
       (each) => each.target !== port && each.protocol !== 'udp' && takesWebPort(each.published),

@@ -94,6 +94,21 @@ test.each([
   },
 )
 
+test('the undo of a new name says which name returns and which one ends', async () => {
+  const ada = await (await startSharedSwarm()).connect('ada')
+  const files = stackSource.parse({
+    files: [{ path: 'compose.yaml', text: compose(80) }],
+    compose: ['compose.yaml'],
+  })
+  await ada.run(await plan(ada, files, withDomain))
+  const { undo } = await ada.run(await plan(ada, files, { domains: { web: { domains: ['memo.test'] } } }))
+  const { intro } = await ada.app.handlers.actions.preview(
+    { connectionId: ada.connectionId, action: undo! },
+    ada.app.context,
+  )
+  expect(intro).toMatch(/^Traefik will route shop\.test.* memo\.test\/shop will no longer be routed there\. /)
+})
+
 test('another installation keeps the address of a revision whose files it cannot read', async () => {
   const { connect } = await startSharedSwarm()
   const configs = ['a', 'b'].map((path) => ({ path, text: randomBytes(600_000).toString('base64') }))

@@ -76,10 +76,6 @@ function AddressForm({ connectionId, stack, services, revision, onClose }: Addre
         errors={settled === values ? errors : {}}
         onChange={setValues}
       />
-      {isReady &&
-        plan.data?.findings.flatMap(({ severity, code, message, hint }) =>
-          severity === 'note' && code === 'plan.domain' ? <p key={message}>{`${message} ${hint}`}</p> : [],
-        )}
       {plan.error !== null && <ErrorNotice error={errorData(plan.error)} />}
     </ActionForm>
   )
