@@ -16,7 +16,7 @@ import { containerOf, hasPortCheck } from './taskDefaults.ts'
 const TIMEOUT_MS = 15_000
 const ASSUMED: ImageFacts = { hasShell: true, isAssumed: true }
 
-/** A plan pulls nothing. It predicts the facts of a missing image, and the deploy plans again once it is there. */
+/** A plan pulls no service's image. It predicts the facts of a missing image, and the deploy plans again once it is there. */
 export async function readImageFacts(
   services: readonly ComparedService[],
   observed: ObservedSwarm,
