@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { meetsConstraints } from '../swarm/constraintMatch.ts'
 import { databaseEngine, engines, databaseUser, type DatabaseEngine } from './databaseEngines.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
+import { byVersion } from '../swarm/secretAndConfigVersions.ts'
 import type { SwarmNode } from '../model/swarm/node.ts'
 import type { Service } from '../model/swarm/service.ts'
 
@@ -56,11 +57,27 @@ const retainedDatabaseSchema = z.object({
  * password secret, which is kept so that the data stays accessible.
  */
 export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
-export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null =>
-  parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])
-export const toRetainedLabel = (database: RetainedDatabase): Record<string, string> => ({
-  [retainedLabelKey]: JSON.stringify(database),
-})
+
+/**
+ * Returns the secrets that describe a removed database, starting with the secret that it mounted last. A later
+ * rotation copies the label, but cannot change the password in the data.
+ */
+export const listRetainedSecrets = (
+  database: string,
+  secrets: ReadonlyArray<{ readonly name: string; readonly labels: Labels }>,
+): Array<RetainedDatabase & { readonly secret: string }> =>
+  secrets
+    .toSorted((a, b) => byVersion(b, a))
+    .flatMap(({ name, labels }) => {
+      const retained = parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])
+      return retained?.name === database ? { ...retained, secret: name } : []
+    })
+    .sort((a, b) => b.data.until.localeCompare(a.data.until))
+
+export function withRetainedLabel(labels: Labels, database: RetainedDatabase | null): Labels {
+  const { [retainedLabelKey]: _, ...others } = labels
+  return database === null ? others : { ...others, [retainedLabelKey]: JSON.stringify(database) }
+}
 
 /**
  * Replaces underscores with hyphens, because the database name is used as a hostname in URLs and many clients

@@ -9,11 +9,10 @@ import {
   defaultImage,
 } from '../../../shared/databases/databaseEngines.ts'
 import {
-  readRetainedDatabase,
+  listRetainedSecrets,
   sortNodesByFreeSpace,
   passwordSecretName,
   defaultDatabaseName,
-  type RetainedDatabase,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
@@ -28,10 +27,11 @@ import { readFailedTaskLog } from './failedTaskLog.ts'
 import { resolveImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { createNetwork } from '../networks/index.ts'
-import { labelSecretOrConfig, postObject, readObject } from '../secrets/index.ts'
+import { postObject } from '../secrets/index.ts'
 import { draftToSpec, toNewService, createService } from '../services/index.ts'
 import {
   attachStep,
@@ -40,13 +40,14 @@ import {
   networkIdOf,
   assertVariablesUnused,
 } from './connectAppToDatabase.ts'
-import { readPassword } from './attachDatabase.ts'
+import { loginStep, readPassword } from './attachDatabase.ts'
 import { databaseDraft } from './databaseSpec.ts'
 import { acceptWithSteps, waitUntilRunning } from './databaseSteps.ts'
 import { engineOn, findFreeVolumeName, findDataNode, assertVolumeExists } from './findDatabase.ts'
 import { getFreeDiskBytes } from '../backups/index.ts'
 import { nodeWarnings } from './nodeRequirements.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
+import { setRetainedLabel } from './passwordSecrets.ts'
 import { proposeAppRestart } from './proposals.ts'
 
 type AddDatabase = ActionOf<'database.add'>
@@ -80,19 +81,16 @@ function chooseNode(requested: string | undefined, { nodes }: ClusterState, tool
  * Finds data that was kept when an earlier database with the same name was removed.
  * Throws AppError `input.invalid` if a service or an unrelated secret already uses the name.
  */
-async function findRetainedDatabase(
-  name: string,
-  action: AddDatabase,
-  { engine, signal }: ActionContext,
-): Promise<RetainedDatabase | null> {
+async function findRetainedDatabase(name: string, action: AddDatabase, { engine, signal }: ActionContext) {
   const hint = 'Choose another name.'
   if ((await orNull(readService(engine, name, signal))) !== null)
     throw invalidInputError('name', `There is already a service named ${name}.`, hint)
-  const secret = await orNull(readObject(engine, 'secret', passwordSecretName(name), signal))
-  if (secret === null) return null
-  const retained = readRetainedDatabase(secret.Spec.Labels ?? {})
+  const secrets = await listObjects(engine, 'secret', signal)
+  const [retained] = listRetainedSecrets(name, secrets)
+  const secret = retained?.secret ?? passwordSecretName(name)
+  if (!secrets.some((each) => each.name === secret)) return null
   if (retained?.engine !== action.engine)
-    throw invalidInputError('name', `There is already a secret named ${passwordSecretName(name)}.`, hint)
+    throw invalidInputError('name', `There is already a secret named ${secret}.`, hint)
   const { image, node, volume } = retained.data
   const message = `The volume ${volume} on ${node} contains data from a removed database named ${name}, which ran ${formatMajorVersion(retained.engine, image)}.`
   if (
@@ -155,9 +153,10 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
       node,
       tools,
       signal,
-      `Remove the secret ${passwordSecretName(name)} to start with an empty database, or choose another name.`,
+      `Remove the secret ${retained.secret} to start with an empty database, or choose another name.`,
     )
-  const draft = databaseDraft({ name, record, image, volume, node }, [...state.nodes.values()])
+  const secret = retained?.secret ?? passwordSecretName(name)
+  const draft = databaseDraft({ name, record, image, volume, node, secret }, [...state.nodes.values()])
   const service = toNewService(name, draftToSpec(draft, { image, platforms: null }, draft.networks))
   await tools.preflight({ services: [{ ...service, lookup: null }], managesData: true }, context)
   const newNetwork =
@@ -225,7 +224,7 @@ export const add = defineAction<'database.add'>({
         consequence(
           'ok',
           `Only ${action.app} will be able to reach the database (over the network ${name}).`,
-          `No port will be published. The ${retained === null ? 'generated ' : ''}password will be stored in the secret ${passwordSecretName(name)}.`,
+          `No port will be published. The ${retained === null ? 'generated ' : ''}password will be stored in the secret ${retained?.secret ?? passwordSecretName(name)}.`,
         ),
         ...describeAccess(app.Spec, name, record),
       ],
@@ -269,7 +268,7 @@ export const add = defineAction<'database.add'>({
           await finishRequest(signal, (requestDeadline) =>
             postObject(engine, 'secret', secret, requestDeadline),
           )
-          rollbackSteps.unshift(removeSecretStep(name))
+          rollbackSteps.unshift(removeSecretStep(secret.name))
         }
         if (newNetwork !== null) {
           await finishRequest(signal, (requestDeadline) => createNetwork(engine, newNetwork, requestDeadline))
@@ -291,11 +290,8 @@ export const add = defineAction<'database.add'>({
         // The password secret's labels point to the data of a removed database. The new service now uses that
         // data, so clear the labels.
         if (isRunning && retained !== null)
-          await labelSecretOrConfig(
-            engine,
-            { kind: 'secret.labels', secret: passwordSecretName(name), labels: {} },
-            signal,
-          )
+          for (const { secret } of listRetainedSecrets(name, await listObjects(engine, 'secret', signal)))
+            await setRetainedLabel(engine, secret, null, signal)
         return outcome
       },
     }
@@ -323,7 +319,12 @@ export const add = defineAction<'database.add'>({
         {
           action: { ...action, name, image, node: node.hostname },
           undo: { kind: 'database.remove', service: name, withData: false },
-          steps: [startStep, attachStep({ app, name, record, password: getPassword }), cleanUpStep],
+          steps: [
+            startStep,
+            ...(retained === null ? [] : [loginStep(database, record, tools)]),
+            attachStep({ app, name, record, password: getPassword }),
+            cleanUpStep,
+          ],
           closing: {
             done: () =>
               `${name} is running on ${node.hostname}, and ${action.app} has the variable ${record.prefix}_URL`,

@@ -1,11 +1,13 @@
 // Attaches an existing database to an app, or detaches it.
 import type { ActionOf } from '../../../shared/actions/index.ts'
+import { databaseUser } from '../../../shared/databases/databaseEngines.ts'
 import { passwordFile, type DatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
+import { findRejectedUsers } from '../../core/containers/databasePasswords.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import {
@@ -20,6 +22,7 @@ import { withDatabase } from './databaseSpec.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { findDatabase, runInContainer, findRunningContainer } from './findDatabase.ts'
 import { proposeAppRestart, proposeDetach } from './proposals.ts'
+import { serverConfigs } from './serverConfigs.ts'
 
 /** Swarm exposes secrets only to containers, so the password is read from the database's container. */
 export const readPassword =
@@ -29,6 +32,29 @@ export const readPassword =
     const failure = `The password for ${database.name} could not be read`
     return (await runInContainer(running, `cat ${passwordFile(database.name)}`, failure, signal)).trimEnd()
   }
+
+/** A rotation can change the secret without changing the password in the data. */
+export const loginStep = (
+  database: { readonly id: string; readonly name: string },
+  record: DatabaseRecord,
+  tools: ActionTools,
+): Step => ({
+  title: `Log in to ${database.name}`,
+  async *run(stepTools, signal) {
+    yield { detail: '' }
+    const { kind } = serverConfigs[record.engine]
+    const rejected = await findRunningContainer(await stepTools.engine(signal), database, tools, signal)
+      .then(({ engine, container }) => findRejectedUsers(engine, { container, kind }, signal))
+      .catch(() => null)
+    if (signal.aborted) return { state: 'stopped' }
+    if (rejected === null || kind === 'redis')
+      return { state: 'skipped', detail: 'The password was not tested' }
+    if (!rejected.includes(databaseUser)) return { state: 'done', detail: '' }
+    throw new AppError('operation.failed', `${database.name} rejects the password in its secret.`, {
+      hint: 'Rotate the secret to the password that the database has, then attach the database.',
+    })
+  },
+})
 
 /**
  * Throws AppError `engine.notFound` if the database or app does not exist, `engine.conflict` if
@@ -101,6 +127,7 @@ export const attach = defineAction<'database.attach'>({
             }
           : { kind: 'database.detach', service: name },
       steps: [
+        loginStep(database, record, context.tools),
         attachStep({ app, name, record, former, password: readPassword(database, context.tools) }),
         labelStep,
       ],

@@ -42,7 +42,7 @@ export interface NewDatabase extends Pick<StoredData, 'image' | 'volume'> {
 }
 
 export function databaseDraft(
-  { name, record, image, volume, node }: NewDatabase,
+  { name, record, image, volume, node, secret }: NewDatabase & { readonly secret: string },
   nodes: readonly SwarmNode[],
 ): ServiceDraft {
   const server = serverConfigs[record.engine]
@@ -83,7 +83,7 @@ export function databaseDraft(
       retries: 12,
     },
     settings: [
-      { field: 'secrets', to: [{ name: passwordSecretName(name), target: passwordSecretName(name) }] },
+      { field: 'secrets', to: [{ name: secret, target: passwordSecretName(name) }] },
       // Use DNS round-robin. A virtual IP drops connections after 15 idle minutes, which breaks connection pools.
       { field: 'endpointMode', to: 'dnsrr' },
       { field: 'stopGraceNs', to: 60 * SECOND_NS },

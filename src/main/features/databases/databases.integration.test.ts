@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import { checkManagedVersion, limitUpdateStep } from '../services/databaseVersionGuard.ts'
 import { withImage } from '../services/changeImage.ts'
@@ -125,4 +125,49 @@ test('an automatic image update rule stays within the major version', () => {
     Labels: databaseLabel({ ...record, engine: 'mariadb' }),
   }
   expect([limitUpdateStep(spec, 'minor'), limitUpdateStep(mariadb, 'minor')]).toEqual(['minor', 'patch'])
+})
+
+test('removal and adding follow a rotation of the password', async () => {
+  const name = 'rotated'
+  const again = {
+    ...add,
+    name,
+    prefix: 'ROTATED',
+    image: 'postgres:17.2',
+    node: 'demo-node1',
+    passwordAs: 'file',
+  } as const
+  const run = async (action: ActionInput) => {
+    const operation = await demo.runToEnd(action)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
+  }
+  const listSecrets = async () =>
+    (await demo.app.handlers.secrets.list({ connectionId: demo.connectionId }, demo.context)).filter(
+      ({ base }) => base === `${name}-password`,
+    )
+  await run(again)
+  // The demo's tasks do not create their volumes.
+  await run({ kind: 'volume.create', name: `${name}-17`, options: {}, nodes: [again.node] })
+  await run({
+    kind: 'secret.rotate',
+    secret: `${name}-password`,
+    data: { from: 'text', text: 'new' },
+    keep: 1,
+  })
+  await run({ kind: 'database.remove', service: name })
+  // This version inherits the labels, but the data does not have its password.
+  await run({
+    kind: 'secret.rotate',
+    secret: `${name}-password_v2`,
+    data: { from: 'text', text: 'unused' },
+    keep: 2,
+  })
+  expect((await demo.preview(again)).intro).toContain('with the data from the removed database')
+  await run(again)
+  const used = (await listSecrets()).filter(({ users }) => users.length > 0)
+  expect(used.map((each) => [each.name, each.users.length, each.labels])).toEqual([
+    [`${name}-password_v2`, 2, { 'swarmdeck.version-of': `${name}-password` }],
+  ])
+  await run({ kind: 'database.remove', service: name, withData: true })
+  expect(await listSecrets()).toEqual([])
 })

@@ -244,6 +244,34 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     })
   })
 
+  it('is added again with its rows and its rotated password, unless it rejects that password', async () => {
+    const service = `${app}-rotated`
+    const add = { kind: 'database.add', app, engine: 'postgres', name: service } as const
+    const sql = (query: string): string => inTask(service, 'psql', variable('DATABASE_URL'), '-qAtc', query)
+    const rotate = (suffix: string, text: string, changePassword: boolean) =>
+      expectSuccess({
+        kind: 'secret.rotate',
+        secret: `${service}-password${suffix}`,
+        data: { from: 'text', text },
+        changePassword,
+        keep: 0,
+      })
+    await expectSuccess({ ...add, image: image('postgres:15'), node: 'node2' })
+    sql('CREATE TABLE items AS SELECT generate_series(1, 7)')
+    await rotate('', 'second-password', true)
+    await expectSuccess({ kind: 'database.remove', service })
+    await expectSuccess(add)
+    expect(variable('DATABASE_PASSWORD')).toBe('second-password')
+    expect(sql('SELECT count(*) FROM items')).toBe('7')
+
+    await rotate('_v2', 'only-in-the-secret', false)
+    const refused = await lab.runToEnd({ kind: 'database.attach', service, app })
+    expect(formatOperation(refused)).toContain(`${service} rejects the password in its secret`)
+    expect(sql('SELECT count(*) FROM items')).toBe('7')
+    await expectSuccess({ kind: 'database.remove', service, withData: true })
+    expect(remainingResources()).toEqual([])
+  })
+
   it('upgrades MariaDB with its data and credentials', { tags: 'data' }, async () => {
     const service = `${app}-mariadb`
     await expectSuccess({

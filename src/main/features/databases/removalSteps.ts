@@ -1,5 +1,4 @@
 // Steps that remove a database's resources. A resource that no longer exists is not an error.
-import { passwordSecretName } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -61,14 +60,9 @@ export const removeNetworkStep = (network: string): Step =>
     retryWhileInUse(() => removeNetwork(engine, { kind: 'network.remove', network }, signal), signal),
   )
 
-export const removeSecretStep = (database: string): Step =>
-  removeIfUnusedStep(`Remove the secret ${passwordSecretName(database)}`, (engine, signal) =>
-    deleteObject(
-      engine,
-      'secret',
-      { id: passwordSecretName(database), name: passwordSecretName(database) },
-      signal,
-    ),
+export const removeSecretStep = (name: string): Step =>
+  removeIfUnusedStep(`Remove the secret ${name}`, (engine, signal) =>
+    deleteObject(engine, 'secret', { id: name, name }, signal),
   )
 
 export const removeVolumeStep = (

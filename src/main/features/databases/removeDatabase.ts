@@ -3,16 +3,12 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
 import type { Volume } from '../../../shared/model/data/volume.ts'
 import { readVolumes } from '../storage/index.ts'
-import {
-  toRetainedLabel,
-  passwordSecretName,
-  type StoredData,
-} from '../../../shared/databases/databaseStateLabels.ts'
+import { passwordSecretName, type StoredData } from '../../../shared/databases/databaseStateLabels.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { labelSecretOrConfig } from '../secrets/index.ts'
-import { orNull } from '../../core/docker/notFound.ts'
+import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
+import { getOriginalName } from '../secrets/index.ts'
 import { planAppDetach } from './connectAppToDatabase.ts'
 import { clientsOf } from './databaseClients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
@@ -25,6 +21,7 @@ import {
   type FoundDatabase,
 } from './findDatabase.ts'
 import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removalSteps.ts'
+import { getMountedSecret, setRetainedLabel } from './passwordSecrets.ts'
 import { proposeDetach } from './proposals.ts'
 
 /** With `withData`, throws if the data's location is unknown or its node is unreachable. */
@@ -38,7 +35,9 @@ async function planRemoval({ service, withData }: ActionOf<'database.remove'>, c
     : []
   for (const { node } of volumesToRemove) await engineOn(node.id, context.tools, context.signal)
   const leftovers = withData ? await findLeftovers(found, all, context) : []
-  return { ...found, data, all, volumesToRemove, leftovers, detach: await planAppDetach(found, context) }
+  const secret = getMountedSecret(found.name, found.spec)
+  const detach = await planAppDetach(found, context)
+  return { ...found, data, all, volumesToRemove, leftovers, secret, detach }
 }
 
 /**
@@ -68,7 +67,10 @@ async function findLeftovers(
 export const remove = defineAction<'database.remove'>({
   propose: proposeDetach,
   preview: async (action, context) => {
-    const { name, service, state, record, data, all, leftovers, detach } = await planRemoval(action, context)
+    const { name, service, state, record, data, all, leftovers, secret, detach } = await planRemoval(
+      action,
+      context,
+    )
     const others = clientsOf(service, state).flatMap((each) => (each.name === record.app ? [] : each.name))
     const volumes = formatList(all.map(({ volume, node }) => `${volume} on ${node}`))
     return {
@@ -88,7 +90,7 @@ export const remove = defineAction<'database.remove'>({
               `The data will be kept${volumes && `: ${volumes}`}.`,
               data === null
                 ? ''
-                : `The secret ${passwordSecretName(name)} will also be kept. To reuse the data and the secret later, add a database named ${name}.`,
+                : `The secret ${secret} will also be kept. To reuse the data and the secret later, add a database named ${name}.`,
             ),
         ...(leftovers.length === 0
           ? []
@@ -112,28 +114,22 @@ export const remove = defineAction<'database.remove'>({
     }
   },
   run: async (action, context) => {
-    const { name, service, record, data, volumesToRemove, leftovers, detach } = await planRemoval(
+    const { name, service, record, data, volumesToRemove, leftovers, secret, detach } = await planRemoval(
       action,
       context,
     )
     const { engine, app, prefix, passwordAs, others } = record
     const labelStep: Step = {
-      title: `Label the secret ${passwordSecretName(name)} with the data’s location`,
+      title: `Label the secret ${secret} with the data’s location`,
       async *run(tools, signal) {
         yield { detail: '' }
         if (data === null) return { state: 'skipped', detail: 'The data location is unknown' }
-        const labels = toRetainedLabel({ name, engine, data, others })
-        const label = { kind: 'secret.labels', secret: passwordSecretName(name), labels } as const
-        const location = `${data.volume} on ${data.node}`
-        // Repeated rotations remove the first version of the secret.
-        if ((await orNull(labelSecretOrConfig(await tools.engine(signal), label, signal))) === null)
-          return {
-            state: 'skipped',
-            detail: `The secret no longer exists, so a new database will not reuse ${location}`,
-          }
-        return { state: 'done', detail: location }
+        await setRetainedLabel(await tools.engine(signal), secret, { name, engine, data, others }, signal)
+        return { state: 'done', detail: `${data.volume} on ${data.node}` }
       },
     }
+    const secrets = action.withData ? await listObjects(context.engine, 'secret', context.signal) : []
+    const versions = secrets.filter((each) => getOriginalName(each) === passwordSecretName(name))
     const database = { id: service.id, name }
     return acceptWithSteps(database, {
       action: { ...action, service: name },
@@ -148,7 +144,7 @@ export const remove = defineAction<'database.remove'>({
         removeServiceStep(database),
         removeNetworkStep(name),
         ...volumesToRemove.map((each) => removeVolumeStep(each, context.tools)),
-        ...(action.withData ? [removeSecretStep(name)] : []),
+        ...versions.map((each) => removeSecretStep(each.name)),
       ],
       closing: {
         done: () =>

@@ -4,7 +4,7 @@ import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import {
   databaseLabel,
   readDatabaseRecord,
-  toRetainedLabel,
+  withRetainedLabel,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { MemorySwarm, volume, type ServiceOptions } from '../../../testing/engine/memorySwarm.ts'
@@ -301,7 +301,7 @@ describe('a new database', () => {
   const retainData = () =>
     swarm.addObject('secrets', {
       Name: 'new-password',
-      Labels: toRetainedLabel({ name: 'new', engine: 'postgres', data: old, others: [] }),
+      Labels: withRetainedLabel({}, { name: 'new', engine: 'postgres', data: old, others: [] }),
     })
 
   it('avoids the preferred volume name if the node’s volumes cannot be listed', async () => {

@@ -7,7 +7,7 @@ import { secretActions } from './actions.ts'
 
 export { followPasswords } from './followPasswords.ts'
 export { labelSecretOrConfig } from './labelSecretOrConfig.ts'
-export { versionOfLabel } from './rotationPlan.ts'
+export { getOriginalName, versionOfLabel } from './rotationPlan.ts'
 export { MAX_OBJECT_BYTES } from './secretOrConfigValue.ts'
 export { deleteObject, postObject, nameTakenError, readObject } from './secretAndConfigRequests.ts'
 

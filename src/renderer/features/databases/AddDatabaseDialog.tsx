@@ -9,9 +9,8 @@ import {
   type DatabaseEngine,
 } from '../../../shared/databases/databaseEngines.ts'
 import {
-  readRetainedDatabase,
+  listRetainedSecrets,
   sortNodesByFreeSpace,
-  passwordSecretName,
   defaultDatabaseName,
   variableNames,
 } from '../../../shared/databases/databaseStateLabels.ts'
@@ -94,10 +93,8 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
     candidates.every(({ id }) => freeBytesByNode.has(id))
   )
     setDefaultNodeId(candidates[0]?.id)
-  const secret = useSecretsAndConfigs(connection.id).objects?.find(
-    ({ name }) => name === passwordSecretName(values.name),
-  )
-  const retainedData = readRetainedDatabase(secret?.labels ?? {})?.data
+  const { objects } = useSecretsAndConfigs(connection.id)
+  const retainedData = listRetainedSecrets(values.name, objects ?? [])[0]?.data
   const image =
     values.image ?? (retainedData === undefined ? defaultImage(engine) : withoutDigest(retainedData.image))
   const node =
