@@ -94,6 +94,23 @@ it.each<[string, () => unknown, () => unknown]>([
   expect(await swarm.run(run(action, swarm.context()))).toMatch(/^converged/)
 })
 
+it('counts a volume on two nodes once, and says which volumes lose or keep their data', async () => {
+  swarm.node2.addVolume('media', { type: 'nfs', o: 'addr=nas.invalid', device: ':/' })
+  const others = [
+    { node: 'node3', name: 'data' },
+    { node: 'node2', name: 'media' },
+  ]
+  const action = { ...removal(false), volumes: [...volumes, ...others] }
+  expect(await swarm.settle(preview(action, swarm.context()))).toMatchObject({
+    typedName: '2 volumes',
+    consequences: [
+      { text: 'The data in data will be lost.', detail: 'On node2 and node3.' },
+      { text: 'The files of media will be kept on the share.' },
+    ],
+  })
+  expect(await swarm.run(run(action, swarm.context()))).toContain('Removed 2 of 2 volumes')
+})
+
 it('does not start a migration that could not remove the old volume', async () => {
   swarm.node3.addContainer('solo', mounts, 'exited')
   const migrate = (removeOld: boolean) => {

@@ -32,6 +32,7 @@ export async function removeVolumes(
   const found = await inspectTargets(engine, targets, tools, signal)
   const refusal = findRefusal(await readServiceMounts(engine, signal), found, action)
   if (refusal) throw refusal
+  let remaining = targets
   const removals = targets.map(({ node, name }) => ({
     title: `Remove ${name} from ${node.hostname}`,
     run: async (stepSignal: AbortSignal) => {
@@ -43,20 +44,21 @@ export async function removeVolumes(
         stepSignal,
         async () => engine,
       )
+      remaining = remaining.filter((each) => each.node !== node || each.name !== name)
       return wasRemoved
         ? ({ state: 'done', detail: 'Removed' } as const)
         : ({ state: 'skipped', detail: 'Already removed' } as const)
     },
   }))
-  const [firstTarget] = targets
-  const isSingleVolume = new Set(targets.map(({ name }) => name)).size === 1
-  const name = isSingleVolume ? (firstTarget?.name ?? '') : pluralize(targets.length, 'volume')
+  const names = listNames(targets)
+  const subject = describeVolumes(names)
+  const summarize = (): string =>
+    `Removed ${names.filter((name) => !remaining.some((each) => each.name === name)).length} of ${pluralize(names.length, 'volume')}`
   return {
-    target: { kind: 'volume', id: isSingleVolume ? name : null, name },
+    target: { kind: 'volume', id: names.length === 1 ? subject : null, name: subject },
     follow: {
       kind: 'steps',
-      run: (steps, stop) =>
-        runBatch(removals, (done, all) => `Removed ${done} of ${pluralize(all, 'volume')}`, steps, stop),
+      run: (steps, stop) => runBatch(removals, summarize, steps, stop),
     },
     warnings: [],
     undo: null,
@@ -128,6 +130,13 @@ function findRefusal(
   )
 }
 
+const listNames = (volumes: ReadonlyArray<{ readonly name: string }>): string[] => [
+  ...new Set(volumes.map(({ name }) => name)),
+]
+
+const describeVolumes = (names: readonly string[]): string =>
+  names.length === 1 ? (names[0] ?? '') : pluralize(names.length, 'volume')
+
 const resolveTargets = (state: ClusterState, { volumes }: RemoveVolumesAction) =>
   volumes
     .map(({ node, name }) => ({ node: resolveNodes(state, [node])[0], name }))
@@ -164,18 +173,21 @@ export async function previewRemove(
   const mounts = await readServiceMounts(engine, signal)
   const found = await inspectTargets(engine, targets, tools, signal)
   const reached = found.filter((each) => each.kind === 'reached')
-  const names = [...new Set(targets.map(({ name }) => name))]
+  const names = listNames(targets)
   const serviceNames = [
     ...new Set(names.flatMap((name) => (mounts.get(name) ?? []).map((service) => service.name))),
   ]
   const refusal = findRefusal(mounts, found, action)
   const stopped = reached.flatMap(({ holders }) => holders)
-  const kinds = reached.flatMap(({ node, volume }) =>
-    volume ? { node, kind: volumeKind(volume.Driver, volume.Options) } : [],
+  const kinds = reached.flatMap(({ node, name, volume }) =>
+    volume ? { node, name, kind: volumeKind(volume.Driver, volume.Options) } : [],
   )
   const local = kinds.filter(({ kind }) => !['nfs', 'cifs', 'bind'].includes(kind))
-  const kept = kinds.find((each) => !local.includes(each))
-  const subject = names.length === 1 ? (names[0] ?? '') : pluralize(targets.length, 'volume')
+  const kept = Map.groupBy(
+    kinds.filter((each) => !local.includes(each)),
+    ({ kind }) => (kind === 'bind' ? 'in the host folder' : 'on the share'),
+  )
+  const subject = describeVolumes(names)
   const consequences = [
     serviceNames.length > 0 &&
       consequence(
@@ -186,18 +198,12 @@ export async function previewRemove(
     local.length > 0 &&
       consequence(
         'bad',
-        `The data in ${local.length === 1 ? 'the volume' : `${local.length} volumes`} will be lost.`,
-        formatList(
-          local.map(({ node }) => node.hostname),
-          6,
-        ),
+        `The data in ${formatList(listNames(local), 10)} will be lost.`,
+        `On ${formatList([...new Set(local.map(({ node }) => node.hostname))], 6)}.`,
       ),
-    kept &&
-      consequence(
-        'ok',
-        `The files ${kept.kind === 'bind' ? 'in the host folder' : 'on the share'} will be kept.`,
-        'Only the Docker volume will be removed.',
-      ),
+    ...[...kept].map(([location, group]) =>
+      consequence('ok', `The files of ${formatList(listNames(group))} will be kept ${location}.`),
+    ),
     stopped.length > 0 &&
       consequence('idle', `${pluralize(stopped.length, 'stopped task container')} will be removed.`, ''),
   ]
