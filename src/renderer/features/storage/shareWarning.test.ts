@@ -31,7 +31,7 @@ const after = (...outcomes: MountOutcome[]): string | null =>
   getShareWarning(share, { testedShare: share, test: test(...outcomes), running: false })
 
 it('has no warning for a working share or during a test', () => {
-  expect(after('ok', 'read-only')).toBeNull()
+  expect(after('ok', 'not-tried')).toBeNull()
   expect(getShareWarning(share, { testedShare: null, test: null, running: true })).toBeNull()
 })
 
@@ -43,6 +43,10 @@ it('warns if the current settings have not been tested', () => {
   expect(getShareWarning(changed, { testedShare: share, test: test('ok'), running: false })).toBe(
     'Not tested on the nodes yet',
   )
+})
+
+it('warns about a read-only export', () => {
+  expect(after('ok', 'read-only')).toBe('The export is read-only, so services cannot write to it')
 })
 
 it('names the nodes on which the share fails', () => {

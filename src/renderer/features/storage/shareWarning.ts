@@ -23,7 +23,10 @@ export function getShareWarning(
   const failedNodes = test.lines
     .filter(({ outcome }) => !acceptableOutcomes.has(outcome))
     .map(({ hostname }) => hostname)
-  if (failedNodes.length === 0) return null
+  if (failedNodes.length === 0)
+    return test.lines.some(({ outcome }) => outcome === 'read-only')
+      ? 'The export is read-only, so services cannot write to it'
+      : null
   if (failedNodes.length === test.lines.length) return 'The share does not work on any node'
   return failedNodes.length > 2
     ? `The share test failed on ${failedNodes.length} nodes`

@@ -1,6 +1,7 @@
 // Tests volume migrations against a fake single-node swarm. The focus is on crash recovery and data
 // safety.
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { AppError } from '../../../../shared/errors.ts'
 import { z } from 'zod'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../../../shared/actions/storage.ts'
@@ -257,6 +258,18 @@ it('stops nothing if a share that is copied to a local volume has an unreadable 
   })
   expect(journalAtUpdates).toEqual([])
 })
+
+it.each([true, false])(
+  'a refused migration removes the folder only if it created it: %s',
+  async (created) => {
+    vi.spyOn(shareMount, 'checkShareMount').mockResolvedValue({ created })
+    vi.spyOn(shareMount, 'checkShareAccess').mockRejectedValue(new AppError('volume.mountFailed', 'Denied.'))
+    const remove = vi.spyOn(shareMount, 'removeEmptyFolder').mockResolvedValue()
+    const result = await runMigration({ ...migration, options: share, createFolder: true })
+    expect(result).toMatchObject({ message: expect.stringContaining('Denied.') })
+    expect(remove).toHaveBeenCalledTimes(Number(created))
+  },
+)
 
 describe('a migration keeps a service on its node', () => {
   beforeEach(() => {

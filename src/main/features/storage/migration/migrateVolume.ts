@@ -24,7 +24,12 @@ import { planMigration, type MigrateAction, type MigrationPlan, proposeMigration
 import { movedSpec, moveServiceStep } from './switchVolume.ts'
 import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { getVolumeLocation } from '../volumes/volumeLocation.ts'
-import { checkShareAccess, checkShareMount, containerRunner } from '../mounts/checkShareMount.ts'
+import {
+  checkShareAccess,
+  checkShareMount,
+  containerRunner,
+  removeEmptyFolder,
+} from '../mounts/checkShareMount.ts'
 import { pinServiceStep, restartServicesStep, stopServiceStep, type StoppedService } from '../stopServices.ts'
 import { volumeExistsError, type NodeRef } from '../volumes/checkVolumeName.ts'
 import { describeLeftoverVolume } from '../volumes/leftoverVolume.ts'
@@ -208,9 +213,10 @@ function testTargetStep(
       const target = { options: request.options, image, logins, createFolder }
       const test = async ({ id }: NodeRef) =>
         checkShareMount(await tools.nodeHost(id, signal), target, signal)
+      let created = false
       try {
         // Test one node before the others, because the first test may have to create the folder on the share.
-        const { created } = await test(first)
+        created = (await test(first)).created
         await forEachLimited(others, MAX_PARALLEL_TESTS, async (node) => void (await test(node)))
         const host = await tools.nodeHost(first.id, signal)
         if (
@@ -228,6 +234,11 @@ function testTargetStep(
         return { state: 'done', detail: created ? 'Created the folder' : 'The share can be mounted' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
+        if (created)
+          await tools
+            .nodeHost(first.id, signal)
+            .then((host) => removeEmptyFolder(containerRunner(host, target, signal), request.options))
+            .catch(() => {})
         // Report the test as skipped if the failure is unrelated to the share. For example, the service's
         // image may have no shell.
         const isInconclusive =

@@ -28,7 +28,7 @@ const state = sampleState({
 })
 const mountFailed = new AppError('volume.mountFailed', 'The share cannot be mounted.')
 const unreachable = new AppError('link.lost', 'The node is unreachable.')
-type Result = 'root' | 'squashed' | 'denied' | AppError
+type Result = 'root' | 'squashed' | 'denied' | 'read-only' | AppError
 
 function check(mount: Partial<NewMount>, worker: Result, manager = worker) {
   const volume = { name: 'data', stack: null, options: { driver: 'local', ...options }, passwordMark: '' }
@@ -58,6 +58,14 @@ test('refuses an unusable share only if it would replace running tasks', async (
   })
   expect(await check({ service: 'web', readOnly: true }, 'denied')).toMatchObject({ noCopy: true })
   expect((await check({}, 'denied')).warnings[0]).toContain('no_root_squash')
+})
+
+test('warns about a read-only export, unless the mount is read-only', async () => {
+  expect(await check({ service: 'web' }, 'read-only')).toEqual({
+    noCopy: true,
+    warnings: ['Services cannot write to data on manager and worker, because the export is read-only.'],
+  })
+  expect(await check({ service: 'web', readOnly: true }, 'read-only')).toEqual({ noCopy: true, warnings: [] })
 })
 
 test('tries another node, and assumes root_squash if no node can run the test', async () => {

@@ -90,10 +90,16 @@ export async function checkNewMount(
   const isNfs = volumeKind('local', options) === 'nfs'
   const assumesSquash = isNfs && passed.size === 0 && mount.nodeIds === undefined
   const unusableOn = failures.flatMap(([{ id }, error]) => (isUnusable(error) ? id : []))
+  const readOnlyOn = [...passed].flatMap(([{ hostname }, access]) => (access === 'read-only' ? hostname : []))
   return {
     noCopy: assumesSquash || [...passed.values()].some((access) => access !== 'root'),
     warnings: [
       ...describeFailures(mount.name, failures),
+      ...(readOnlyOn.length > 0 && mount.readOnly !== true
+        ? [
+            `Services cannot write to ${mount.name} on ${formatList(readOnlyOn.sort())}, because the export is read-only.`,
+          ]
+        : []),
       ...(assumesSquash
         ? [`${mount.name} is mounted with nocopy, without the image’s files, because its test did not pass.`]
         : []),

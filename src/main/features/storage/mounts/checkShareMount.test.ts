@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process'
-import { chmodSync, chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { checkShareAccess, checkShareMount, type RunScript } from './checkShareMount.ts'
+import { checkShareAccess, checkShareMount, removeEmptyFolder, type RunScript } from './checkShareMount.ts'
 import { mountPoint } from '../shareTest/testScript.ts'
 
 /**
@@ -127,3 +127,27 @@ it.for([
     expect(readdirSync(folder)).toEqual(files)
   },
 )
+
+it.for([
+  ['hard', 'read-only'],
+  ['hard,ro', 'squashed'],
+] as const)('a read-only file system with the options %s is %s', { tags: 'posix' }, async ([o, access]) => {
+  const run: RunScript = async (_, script) => {
+    const stubs = 'cd() { :; }; touch() { echo "touch: Read-only file system"; false; }'
+    return { status: spawnSync('sh', ['-c', `${stubs}; ${script}`]).status ?? 1, output: '' }
+  }
+  expect(await checkShareAccess(run, { o })).toBe(access)
+})
+
+it('removes a folder from its parent only if it is empty', { tags: 'posix' }, async () => {
+  const parent = mkdtempSync(join(tmpdir(), 'share-'))
+  onTestFinished(() => rmSync(parent, { recursive: true }))
+  mkdirSync(join(parent, 'new one'))
+  mkdirSync(join(parent, 'used/files'), { recursive: true })
+  const run: RunScript = async (options, script) => {
+    expect(options).toEqual({ device: ':/app' })
+    return { status: spawnSync('sh', ['-c', script.replaceAll(mountPoint, parent)]).status ?? 1, output: '' }
+  }
+  for (const device of [':/app/new one/', ':/app/used']) await removeEmptyFolder(run, { device })
+  expect(readdirSync(parent)).toEqual(['used'])
+})

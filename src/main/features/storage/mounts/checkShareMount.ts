@@ -103,12 +103,13 @@ export async function checkShareMount(
 
 const EXIT_SQUASHED = 20
 const EXIT_DENIED = 21
+const EXIT_READ_ONLY = 22
 /** Write access is required only in an empty folder, because a service may only read, or write in subfolders. */
 const ACCESS_SCRIPT = [
   `f=${mountPoint}/.swarmdeck-test-$(hostname)`,
   `if error=$(touch "$f" 2>&1); then chown 1 "$f" && chown 2 "$f"; s=$?; rm -f "$f"; [ $s = 0 ] && exit 0; exit ${EXIT_SQUASHED}; fi`,
   `cd ${mountPoint} || exit ${EXIT_DENIED}`,
-  `case $error in *denied*) [ -n "$(ls -A 2>&1 | head -n 1)" ] || exit ${EXIT_DENIED} ;; esac`,
+  `case $error in *Read-only*) exit ${EXIT_READ_ONLY} ;; *denied*) [ -n "$(ls -A 2>&1 | head -n 1)" ] || exit ${EXIT_DENIED} ;; esac`,
   `exit ${EXIT_SQUASHED}`,
 ].join('\n')
 
@@ -116,15 +117,17 @@ const ACCESS_SCRIPT = [
  * Finds out who can use an NFS share. Call `checkShareMount` first, because this waits for a dead server.
  * - `root`: root can change file owners, so Docker can copy an image's files into the share.
  * - `squashed`: mounts need `nocopy`. Otherwise, Docker rejects tasks while the folder is empty or private.
+ * - `read-only`: the export is read-only, but the options do not have `ro`. Mounts also need `nocopy`.
  * - `denied`: neither root nor the folder's owner can use the share.
  */
 export async function checkShareAccess(
   run: RunScript,
   options: Options,
-): Promise<'root' | 'squashed' | 'denied'> {
+): Promise<'root' | 'squashed' | 'read-only' | 'denied'> {
   const result = await runAsRootOrOwner(run, options, ACCESS_SCRIPT, EXIT_DENIED)
   if (!('status' in result))
     throw new AppError('volume.mountFailed', `${shareAddress(options)} cannot be mounted: ${result.cause}.`)
+  if (result.status === EXIT_READ_ONLY && !options['o']?.split(',').includes('ro')) return 'read-only'
   return result.status === 0 ? 'root' : result.status === EXIT_DENIED ? 'denied' : 'squashed'
 }
 
@@ -199,6 +202,13 @@ const isMissingScript = (folder: string): string =>
 const createFolderScript = (folder: string): string => {
   const path = shellQuote(`./${folder}`)
   return `cd ${mountPoint} && { [ -d ${path} ] || { mkdir -p ${path} && { chmod "$(stat -c %a .)" ${path} || true; }; }; }`
+}
+
+/** Removes the last folder of the share's path, unless it has files. */
+export async function removeEmptyFolder(run: RunScript, options: Options): Promise<void> {
+  const folder = options['device']?.split('/').findLast(Boolean) ?? ''
+  const script = `cd ${mountPoint} && rmdir ${shellQuote(`./${folder}`)}`
+  await runAsRootOrOwner(run, parentOptions(options, folder), script)
 }
 
 function parentOptions(options: Options, folder: string): Options {

@@ -359,6 +359,9 @@ function summarizeResults(lines: readonly ShareTestLine[]): string {
     return passedCount === 1
       ? 'The share works on the tested node'
       : `The share works on ${passedCount === 2 ? 'both' : `all ${passedCount}`} nodes`
+  const readOnlyCount = tested.filter(({ outcome }) => outcome === 'read-only').length
+  if (passedCount + readOnlyCount === tested.length)
+    return `The share is read-only${passedCount === 0 ? '' : ` on ${readOnlyCount} of ${tested.length} nodes`}`
   return passedCount === 0
     ? 'The share does not work on any node'
     : `The share works on ${passedCount} of ${tested.length} nodes`
