@@ -55,7 +55,15 @@ export function NewVolumePage() {
     () => ({ ...(profile === null ? emptyShare : toShareForm(profile.share)), ...edits }),
     [profile, edits],
   )
-  const parsed = useMemo(() => parseShareForm(form), [form])
+  const lacksPassword =
+    profile?.password === 'missing' && form.kind === 'cifs' && form.user !== '' && form.password === ''
+  const parsed = useMemo(
+    () =>
+      lacksPassword
+        ? { errors: { password: 'The password is no longer saved. Enter it again.' } }
+        : parseShareForm(form),
+    [form, lacksPassword],
+  )
   const share = 'share' in parsed ? parsed.share : null
   const hasSavedPassword =
     profile !== null && (profile.password === 'saved' || profile.password === 'session')

@@ -218,6 +218,23 @@ describe('a new volume', () => {
     expect(document.body.textContent).not.toContain('hunter2')
   })
 
+  it('asks for a saved share’s lost password before the test', async () => {
+    const share = { kind: 'cifs', server: 'files', share: 'team', user: 'web', domain: '', version: 'auto' }
+    const profile = {
+      id: 'p1',
+      name: 'Team',
+      share: { ...share, readOnly: false, extra: '' },
+      password: 'missing',
+    }
+    renderCluster(<NewVolumePage />, { answers: { ...answers, 'volumes.profiles': () => [profile] } })
+    await userEvent.click(await screen.findByRole('combobox', { name: 'Use a saved share' }))
+    await userEvent.click(await screen.findByRole('option', { name: 'Team' }))
+    expect(await screen.findByText('The password is no longer saved. Enter it again.')).toBeVisible()
+    expect(screen.queryByRole('button', { name: 'Test on every node' })).toBeNull()
+    await userEvent.type(screen.getByLabelText('Password'), 'x')
+    expect(screen.getByRole('button', { name: 'Test on every node' })).toBeVisible()
+  })
+
   it('cannot be saved or used until the test is run or skipped', async () => {
     renderCluster(<NewVolumePage />, { answers })
     await fillShareForm()
