@@ -37,6 +37,13 @@ describe('why a mount failed', () => {
     )
   })
 
+  it('says how to enter a changed CIFS password', () => {
+    const error = mountError('permission denied', '//files/team', 'addr=files,username=web')
+    expect(remedyFor({ error, phase: 'failed', image: 'web:1' }, { name: 'web', stack: null })).toContain(
+      'If the password has changed',
+    )
+  })
+
   it('does not mistake a mount option for the cause', () => {
     const error = mountError('permission denied', ':/x', 'addr=10.0.0.5,soft,timeout=5')
     expect(parseMountFailure(error)?.outcome).toBe('denied')

@@ -138,6 +138,8 @@ export function mountRemedy(error: string): string | null {
     return 'Select nocopy for the mount in the service’s settings, or add it in the stack file, as in “data:/data:nocopy”. If the image runs chown, also set the service’s user to the owner of the folder. Or export the share with no_root_squash, which also lets Docker copy the image’s files.'
   if (outcome === 'no-such-export')
     return `Check the path, and that the export allows this node. To create a missing folder, test the share under Storage ▸ New volume.${isNfs ? ` ${EXPORT_HELP}` : ''}`
+  if (outcome === 'denied' && error.includes('mount //'))
+    return 'If the password has changed, choose Change location… on the volume’s page, and enter it under Details ▸ Mount options.'
   return outcome === 'denied' && isNfs ? `Add this node to the export. ${EXPORT_HELP}` : null
 }
 
