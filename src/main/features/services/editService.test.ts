@@ -106,7 +106,11 @@ it('uses a rollback to undo an edit that discarded mount options', async () => {
 describe('nothing is sent', () => {
   it.each([
     [{ field: 'replicas', from: 3, to: 4 }, 'engine.conflict', /was 3 and is now 2/],
-    [{ field: 'env', name: 'PASSWORD', from: 'seen', to: 'x' }, 'engine.conflict', /^(?!.*(old|seen))/],
+    [
+      { field: 'env', name: 'PASSWORD', from: 'seen', to: 'x' },
+      'engine.conflict',
+      /^The env.PASSWORD setting of web changed in the meantime\.$/,
+    ],
     [{ field: 'networks', to: ['nowhere'] }, 'input.invalid', /no network nowhere/],
   ])('for %o', async (change, code, message) => {
     const stored = await startEngineWith(web)

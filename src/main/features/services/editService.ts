@@ -54,7 +54,9 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
     const subject = `The ${field} setting of ${spec.Name}`
     // An environment variable may be a password, so its value must not appear in the error.
     if (change.field === 'env')
-      throw staleValueError(subject, MASKED_VALUE, MASKED_VALUE, () => 'a hidden value')
+      throw new AppError('engine.conflict', `${subject} changed in the meantime.`, {
+        details: { was: MASKED_VALUE, now: MASKED_VALUE },
+      })
     const format = (value: unknown): string =>
       value === null ? 'not set' : typeof value === 'string' ? value : stableStringify(value)
     throw staleValueError(subject, change.from, current, format)
