@@ -148,6 +148,7 @@ it.each<[string, Proposal, Volume?]>([
   ['a disposable path', update(true, specOf({ Labels: { 'swarmdeck.data.disposable': '/data' } }))],
   ['an automatic rollback', { ...update(true), skipsFiles: true }],
   ['a job', restartOf(specOf({ Labels: { 'swarmdeck.run-once': 'true' } }))],
+  ['a new job', create(specOf({ Labels: { 'swarmdeck.run-once': 'true' } }))],
   ['a mounted volume of the image', create(specOf({ Mounts: [{ Type: 'tmpfs', Target: '/data' }] }))],
   ['Redis', create(specOf({ Image: 'redis:7' }))],
 ])('does not warn about %s', async (_, proposal, volume) => {
