@@ -22,8 +22,8 @@ export interface NodeScanOptions<T> {
   readonly connectionId: string
   /** Must be referentially stable. */
   readonly read: (client: Client, signal: AbortSignal) => AsyncIterable<T>
-  /** A prefix such as `volume.`. Any action whose `kind` starts with it invalidates the data. */
-  readonly changedBy: string
+  /** A prefix such as `volume.`, or several. Any action whose `kind` starts with one invalidates the data. */
+  readonly changedBy: string | readonly string[]
   /** A new value starts a new scan. */
   readonly refreshKey?: string
   /** Null disables polling. */
@@ -48,7 +48,9 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
   const finishedActionIds = useOperations()
     .filter(
       (each) =>
-        each.connectionId === connectionId && each.endedAt !== null && each.action.kind.startsWith(changedBy),
+        each.connectionId === connectionId &&
+        each.endedAt !== null &&
+        [changedBy].flat().some((prefix) => each.action.kind.startsWith(prefix)),
     )
     .map(({ id }) => id)
     .join()

@@ -16,7 +16,13 @@ export function useBackups(connectionId: string): NodeScan<BackupOverview> {
     [connectionId],
   )
   const { state } = useClusterHost(connectionId)
-  return useNodeScan({ connectionId, read, refreshKey: state, changedBy: 'backup.', intervalMs: 60_000 })
+  return useNodeScan({
+    connectionId,
+    read,
+    refreshKey: state,
+    changedBy: ['backup.', 'database.'],
+    intervalMs: 60_000,
+  })
 }
 
 export const destinationsQuery = (client: Client, connectionId: string) =>

@@ -1,5 +1,6 @@
-import { screen } from '@testing-library/react'
-import { expect, test } from 'vitest'
+import { screen, waitFor } from '@testing-library/react'
+import { expect, test, vi } from 'vitest'
+import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { useDatabaseBackups } from './DatabaseBackups.tsx'
 
@@ -30,4 +31,13 @@ test.each([
     answers: { 'automation.watch': () => [{ rules: [rule], runs: [], followsLabels: false }] },
   })
   expect(await screen.findByRole('heading')).toHaveTextContent(expected)
+})
+
+test('the backups are read again after a database is added', async () => {
+  const read = vi.fn(() => [])
+  const view = renderCluster(<CoveringRule />, { answers: { 'backups.read': read } })
+  await waitFor(() => expect(read).toHaveBeenCalledOnce())
+  const action = { kind: 'database.add', app: 'shop', engine: 'postgres' } as const
+  view.emitOperation(operation({ action, state: 'converged', endedAt: '2026-01-01T10:00:00Z' }))
+  await waitFor(() => expect(read).toHaveBeenCalledTimes(2))
 })
