@@ -50,10 +50,16 @@ function Summary({ status }: StatusProps) {
   if (status.kind === 'running') return <b>Backing up…</b>
   if (status.kind === 'unknown') return <b>Backup status unknown</b>
   const { nextRule } = status
-  if (status.kind !== 'backedUp')
+  if (status.kind === 'none')
     return (
       <>
-        <b>{scope === '' ? 'No backups yet' : `No backups known${scope}`}</b>{' '}
+        <b>
+          {scope === ''
+            ? status.hasUnused
+              ? 'No backups of current data'
+              : 'No backups yet'
+            : `No backups known${scope}`}
+        </b>{' '}
         {nextRule === undefined ? (
           <span>
             {scope === ''

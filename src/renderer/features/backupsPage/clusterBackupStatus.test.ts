@@ -35,6 +35,14 @@ const statusOf = (
     ...more,
   })
 
+test('a backup of data that is no longer used is not “No backups yet”', () => {
+  expect(statusOf([{ ...backedUp(day(1)), state: 'unused' }])).toMatchObject({
+    kind: 'none',
+    hasUnused: true,
+  })
+  expect(statusOf([dataWithBackups()])).toMatchObject({ kind: 'none', hasUnused: false })
+})
+
 test('data without any backup is not a problem until backups have started', () => {
   const ofAnotherSwarm = { ...backedUp(day(1)), state: 'unused', cluster: 'old' } as const
   expect(statusOf([dataWithBackups(), ofAnotherSwarm]).kind).toBe('none')

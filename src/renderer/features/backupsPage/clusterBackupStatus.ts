@@ -35,7 +35,10 @@ interface BackedUp {
 }
 
 export type ClusterBackupStatus = (
-  | { readonly kind: 'none' | 'running' | 'unknown' }
+  | { readonly kind: 'running' }
+  | { readonly kind: 'unknown' }
+  /** `hasUnused` is true if removed data or another swarm has backups. */
+  | { readonly kind: 'none'; readonly hasUnused: boolean }
   | ProblemStatus
   | BackedUp
 ) & {
@@ -94,7 +97,8 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
   const [at] = (data.length > 0 ? newest.slice(0, data.length) : newest)
     .map(({ createdAt }) => createdAt)
     .sort()
-  if (at === undefined) return { kind: 'none', nextRule }
+  if (at === undefined)
+    return { kind: 'none', hasUnused: input.overview.data.some(({ copies }) => copies.length > 0), nextRule }
   if (data.length === 0 && nextRule === undefined && isOldBackup(at))
     return { kind: 'problem', status: 'warn', text: 'Out of date', detail: OLD_BACKUP_TEXT, nextRule }
   return {
