@@ -50,6 +50,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
   const { queryClient } = useApi()
   const blocked = useDisabledReason('admin')
   const [saving, setSaving] = useState<SaveState | null>(null)
+  const [isSaved, setIsSaved] = useState(false)
   const { at, node, bytes, sha256, autolock } = backup
 
   const save = async () => {
@@ -60,6 +61,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
       await saveBackup(client, backup, abortController.signal, (progress) =>
         setSaving({ stop: abortController, progress }),
       )
+      setIsSaved(true)
     } catch (error) {
       if (!abortController.signal.aborted) notifyError(error)
     }
@@ -96,6 +98,9 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
             />
             {formatBytes(saving.progress.done)} of {formatBytes(saving.progress.total)}
           </span>
+        )}
+        {isSaved && (
+          <span role="status">Keep the file private: it contains every secret and the CA key.</span>
         )}
       </div>
       {saving !== null && (

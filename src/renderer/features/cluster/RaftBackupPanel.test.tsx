@@ -138,6 +138,7 @@ describe('a stored backup', () => {
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Save file…' }))
     await waitFor(() => expect(saved).toHaveLength(1))
     expect(saved[0]?.bytes).toBe(archive)
+    expect(await screen.findByText(/contains every secret and the CA key/)).toBeVisible()
     expect(saved[0]?.name).toMatch(/^prod-node3-.*\.tar\.gz$/)
     vi.restoreAllMocks()
   })
