@@ -10,6 +10,7 @@ import { isDemoOpen, protectSharedSettings } from './api/protectSharedSettings.t
 import { connectApi } from './api/client.ts'
 import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/dialog/restoreButtonFocus.ts'
+import { ignoreDoubleClicks } from './ui/form/doubleClicks.ts'
 import { blockDemoLinks } from './ui/navigation/demoLinks.ts'
 import { handleNewWindowClicks } from './ui/navigation/newWindowClicks.ts'
 
@@ -29,6 +30,7 @@ const listConnections = () => api.connections.get().list ?? []
 const client = protectSharedSettings(backend.client, listConnections)
 const api: LiveApi = createLiveApi(client, backend.transportStatus, () => backend.retryNow())
 returnFocusAfterBusy(document)
+ignoreDoubleClicks()
 handleNewWindowClicks()
 blockDemoLinks(() => isDemoOpen(listConnections))
 const root = document.querySelector('#root')

@@ -22,12 +22,17 @@ export function HistoryButtons() {
   return (
     <div className={classes.history}>
       <Tooltip label="Back">
-        <ActionIcon aria-label="Back" disabled={!canGoBack} onClick={() => void navigate(-1)}>
+        <ActionIcon aria-label="Back" data-repeatable disabled={!canGoBack} onClick={() => void navigate(-1)}>
           <IconArrowLeft size={16} stroke={1.8} aria-hidden />
         </ActionIcon>
       </Tooltip>
       <Tooltip label="Forward">
-        <ActionIcon aria-label="Forward" disabled={!canGoForward} onClick={() => void navigate(1)}>
+        <ActionIcon
+          aria-label="Forward"
+          data-repeatable
+          disabled={!canGoForward}
+          onClick={() => void navigate(1)}
+        >
           <IconArrowRight size={16} stroke={1.8} aria-hidden />
         </ActionIcon>
       </Tooltip>

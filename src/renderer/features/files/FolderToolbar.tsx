@@ -44,6 +44,7 @@ export function FolderToolbar(props: FolderToolbarProps) {
       <Tooltip label="Parent folder">
         <ActionIcon
           aria-label="Parent folder"
+          data-repeatable
           disabled={folder === '/'}
           onClick={() => onOpen(folderOf(folder))}
         >

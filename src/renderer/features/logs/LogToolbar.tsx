@@ -151,10 +151,22 @@ function Hits({ hits, hit, onStep, isSearching }: LogToolbarProps) {
   return (
     <span className={classes.hits}>
       <span role="status">{isSearching ? 'Searching…' : formatMatchCount(hits, hit)}</span>
-      <ActionIcon aria-label="Previous match" size="xs" disabled={hits === 0} onClick={() => onStep(-1)}>
+      <ActionIcon
+        aria-label="Previous match"
+        data-repeatable
+        size="xs"
+        disabled={hits === 0}
+        onClick={() => onStep(-1)}
+      >
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
-      <ActionIcon aria-label="Next match" size="xs" disabled={hits === 0} onClick={() => onStep(1)}>
+      <ActionIcon
+        aria-label="Next match"
+        data-repeatable
+        size="xs"
+        disabled={hits === 0}
+        onClick={() => onStep(1)}
+      >
         <IconChevronDown size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
     </span>

@@ -218,10 +218,10 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
             ? 'No matches'
             : `${hits.index + 1} of ${hits.count}`}
       </span>
-      <ActionIcon size="xs" aria-label="Previous match" onClick={() => find(text, -1)}>
+      <ActionIcon size="xs" aria-label="Previous match" data-repeatable onClick={() => find(text, -1)}>
         <IconChevronUp size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
-      <ActionIcon size="xs" aria-label="Next match" onClick={() => find(text, 1)}>
+      <ActionIcon size="xs" aria-label="Next match" data-repeatable onClick={() => find(text, 1)}>
         <IconChevronDown size={15} stroke={1.6} aria-hidden />
       </ActionIcon>
       <ActionIcon size="xs" aria-label="Close the search" onClick={onClose}>

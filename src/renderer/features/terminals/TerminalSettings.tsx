@@ -59,11 +59,11 @@ function FontSize() {
   return (
     <div className={classes.fontSize} role="group" aria-label="Text size">
       <span>Text size</span>
-      <ActionIcon size="sm" aria-label="Smaller text" onClick={() => changeFontSize(-1)}>
+      <ActionIcon size="sm" aria-label="Smaller text" data-repeatable onClick={() => changeFontSize(-1)}>
         <IconMinus size={14} stroke={1.8} aria-hidden />
       </ActionIcon>
       <output>{fontSize}</output>
-      <ActionIcon size="sm" aria-label="Larger text" onClick={() => changeFontSize(1)}>
+      <ActionIcon size="sm" aria-label="Larger text" data-repeatable onClick={() => changeFontSize(1)}>
         <IconPlus size={14} stroke={1.8} aria-hidden />
       </ActionIcon>
     </div>
