@@ -12,6 +12,8 @@ export interface TimeSpan {
 }
 export interface LogHistogramProps {
   readonly lines: readonly DisplayLine[]
+  /** Before this time, only some of the lines are loaded. */
+  readonly completeFrom: number | null
   /** Tests whether a line matches the search. Null if no search is active. */
   readonly isHit: ((line: DisplayLine) => boolean) | null
   /** The selected time range, or null for all lines. */
@@ -29,7 +31,15 @@ const SEGMENT_CLASSES = { rest: classes.rest, hit: classes.hit, warn: classes.wa
 const HEIGHT_PX = 36
 const MAX_TICKS = 7
 
-export function LogHistogram({ lines, isHit, span, jumpTime, onSpan, onMoment }: LogHistogramProps) {
+export function LogHistogram({
+  lines,
+  completeFrom,
+  isHit,
+  span,
+  jumpTime,
+  onSpan,
+  onMoment,
+}: LogHistogramProps) {
   const [histogram] = useState(() => new IncrementalHistogram())
   const data = useMemo(() => histogram.of(lines, BIN_COUNT, isHit), [histogram, lines, isHit])
   const [drag, setDrag] = useState<{ readonly from: number; readonly to: number } | null>(null)
@@ -66,8 +76,15 @@ export function LogHistogram({ lines, isHit, span, jumpTime, onSpan, onMoment }:
     choose(event.shiftKey ? (selectedBins?.from ?? next) : next, next)
   }
 
+  const partialBins = data.filter((bin) => completeFrom !== null && bin.to <= completeFrom).length
+
   return (
     <div className={classes.histogram}>
+      {partialBins > 0 && (
+        <div className={classes.partial} style={{ width: `${(100 * partialBins) / BIN_COUNT}cqw` }}>
+          <span>Partly loaded</span>
+        </div>
+      )}
       <svg
         ref={plot}
         className={classes.plot}

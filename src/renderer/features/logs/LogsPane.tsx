@@ -154,6 +154,7 @@ export function LogsPane({ target }: LogsPaneProps) {
           <Box className={classes.main} style={{ '--task-name-length': taskNameLength }}>
             <LogHistogram
               lines={lines}
+              completeFrom={stream.completeFrom}
               isHit={isHit}
               span={span}
               jumpTime={position.moment}

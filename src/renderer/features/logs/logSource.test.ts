@@ -51,6 +51,29 @@ describe('reading a log', () => {
     expect(source.buffer.lines.map((each) => each.text)).toEqual(['a'])
   })
 
+  it.each([
+    [500, Date.parse('2026-01-01T00:10:00Z')],
+    [499, null],
+  ])('knows from when the log is complete if a task returns %i of 500 lines', async (count, expected) => {
+    const many = (taskId: string, at: string, length: number) =>
+      linesOf(taskId, ...Array.from({ length }, (_, index) => [at, `line ${index}`] as const))
+    const { source } = createSource(
+      async function* () {
+        yield many('stopped', '2026-01-01T00:00:00Z', count)
+        yield many('running', '2026-01-01T00:10:00Z', count)
+        yield { kind: 'live' }
+        yield many('new', '2026-01-01T00:20:00Z', 600)
+        throw new AppError('rpc.disconnected', 'The page lost its connection.')
+      },
+      async function* () {
+        yield { kind: 'live' }
+      },
+    )
+    source.start()
+    await vi.waitFor(() => expect(source.status.get().state).toBe('ended'), 20_000)
+    expect(source.completeFrom).toBe(expected)
+  })
+
   it('resumes after a reconnect without duplicate lines', async () => {
     const { source, transportStatus, read } = createSource(
       async function* () {

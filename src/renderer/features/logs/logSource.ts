@@ -46,8 +46,11 @@ export class LogSource {
     tasks: new Map(),
     unreadable: [],
   })
+  /** If the limit per task left out older lines, the time from which no line is missing. */
+  completeFrom: number | null = null
   private readonly options: LogSourceOptions
   private sliceStart = 0
+  private wasLive = false
 
   constructor(options: LogSourceOptions) {
     this.options = options
@@ -123,8 +126,12 @@ export class LogSource {
         item.lines.every((line) => line.serviceId !== serviceId),
       )
       if (stillUnreadable.length < unreadable.length) this.updateStatus({ unreadable: stillUnreadable })
-    } else if (item.kind === 'live') this.updateStatus({ state: 'live' })
-    else if (item.kind === 'tasks')
+    } else if (item.kind === 'live') {
+      // Only the first read has a limit. After a reconnect, the buffer also contains live lines.
+      if (!this.wasLive) this.completeFrom = findCompleteFrom(this.buffer.lines, this.options.range)
+      this.wasLive = true
+      this.updateStatus({ state: 'live' })
+    } else if (item.kind === 'tasks')
       this.updateStatus({ tasks: new Map([...tasks, ...item.tasks.map((task) => [task.id, task] as const)]) })
     else if (item.kind === 'unreadable') this.updateStatus({ unreadable: [...unreadable, item] })
     else this.updateStatus({ notes: [...notes, item.text].slice(-MAX_NOTES) })
@@ -133,6 +140,13 @@ export class LogSource {
   private updateStatus(change: Partial<LogStatus>): void {
     this.status.set({ ...this.status.get(), ...change })
   }
+}
+
+function findCompleteFrom(lines: readonly DisplayLine[], { tail }: LogRange): number | null {
+  const starts = [...Map.groupBy(lines, ({ taskId }) => taskId).values()].flatMap((ofTask) =>
+    tail !== 'all' && ofTask.length >= tail ? (ofTask[0]?.ms ?? []) : [],
+  )
+  return starts.length === 0 ? null : Math.max(...starts)
 }
 
 /**

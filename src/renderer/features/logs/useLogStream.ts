@@ -8,6 +8,7 @@ import { LogSource, type LogStatus, type LogTarget } from './logSource.ts'
 
 export interface LogStream extends LogStatus {
   readonly buffer: LogBuffer
+  readonly completeFrom: number | null
   readonly retry: () => void
 }
 
@@ -24,5 +25,6 @@ export function useLogStream(connectionId: string, target: LogTarget, range: Log
   )
   useEffect(() => source.log.start(), [source])
   const status = useLiveValue(source.log.status)
-  return { ...status, buffer: source.log.buffer, retry: () => setAttempt((now) => now + 1) }
+  const { buffer, completeFrom } = source.log
+  return { ...status, buffer, completeFrom, retry: () => setAttempt((now) => now + 1) }
 }

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { type LiveMetrics, type TrendPoint, useMetrics } from '../../api/useMetrics.ts'
-import { percentOf, TREND_WINDOW_MS } from '../../api/metricsStore.ts'
+import { percentOf } from '../../api/metricsStore.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { formatBytes, formatSeconds } from '../../ui/format.ts'
 import { UsageBar, getUsageLevel } from '../../ui/status/UsageBar.tsx'
@@ -23,7 +23,7 @@ import {
   explainMissingTaskMetrics,
   type Load,
 } from './formatMetrics.ts'
-import { useRecordedTrend } from './useRecordedTrend.ts'
+import { toSparkline, useRecordedTrend } from './useRecordedTrend.ts'
 import { useWarningThresholds } from './useWarningThresholds.ts'
 import classes from './MetricCells.module.css'
 
@@ -121,8 +121,6 @@ interface NodeTrendProps {
 }
 
 const noPoints: readonly TrendPoint[] = []
-/** A sparkline shows a gap if two samples are further apart than this. Samples are normally 10 s apart. */
-const MAX_STEP_MS = 25_000
 
 const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | null): readonly TrendPoint[] =>
   times.map((at, index) => ({
@@ -137,20 +135,9 @@ function NodeTrend({ nodeId, of: metric }: NodeTrendProps) {
   const recorded = useRecordedTrend({ kind: 'node', id: nodeId }, metrics)
   const livePoints = metrics.trends.get(nodeId) ?? noPoints
   const total = metrics.nodes.get(nodeId)?.memoryTotal ?? null
-  const from = (metrics.at ?? 0) - TREND_WINDOW_MS
-  const liveFrom = livePoints[0]?.at ?? Infinity
   const recordedPoints = recorded === undefined ? noPoints : trendOf(recorded, total)
-  const points = [...recordedPoints.filter(({ at }) => at >= from && at < liveFrom), ...livePoints]
-  return (
-    <Sparkline
-      color={metric === 'cpu' ? 1 : 2}
-      maxStep={Math.max(MAX_STEP_MS, 2.5 * metrics.paceMs) / TREND_WINDOW_MS}
-      points={points.map((point) => {
-        const value = point[metric]
-        return { x: Math.max(0, (point.at - from) / TREND_WINDOW_MS), y: value === null ? null : value / 100 }
-      })}
-    />
-  )
+  const samples = [...recordedPoints, ...livePoints].map((point) => ({ at: point.at, value: point[metric] }))
+  return <Sparkline color={metric === 'cpu' ? 1 : 2} {...toSparkline(samples, metrics, () => 100)} />
 }
 
 function getUsageTitle(node: NodeMetrics, metric: 'cpu' | 'memory' | 'disk'): string | undefined {

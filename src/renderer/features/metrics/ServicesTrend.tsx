@@ -4,12 +4,10 @@ import { TREND_WINDOW_MS } from '../../api/metricsStore.ts'
 import { useMetrics } from '../../api/useMetrics.ts'
 import { Sparkline } from '../../ui/chart/Sparkline.tsx'
 import { loadOfServices } from './formatMetrics.ts'
-import { useRecordedTrend } from './useRecordedTrend.ts'
+import { toSparkline, useRecordedTrend } from './useRecordedTrend.ts'
 
 /** Keeps the noise of an idle service from filling the chart. In percent of one core. */
 const MIN_SCALE_PERCENT = 10
-/** While no page shows metrics, they are recorded only once a minute. */
-const MAX_STEP_MS = 90_000
 
 interface ServicesTrendProps {
   readonly subject: MetricsSubject
@@ -22,21 +20,15 @@ export function ServicesTrend({ subject, ids }: ServicesTrendProps) {
   const recorded = useRecordedTrend(subject, metrics)
   const from = (metrics.at ?? 0) - TREND_WINDOW_MS
   // The metrics store keeps no trends for services, because there can be thousands.
-  const [live, setLive] = useState<ReadonlyArray<{ at: number; cpu: number | null }>>([])
+  const [live, setLive] = useState<ReadonlyArray<{ at: number; value: number | null }>>([])
   if (metrics.at !== null && metrics.at !== live.at(-1)?.at) {
-    const cpu = loadOfServices(ids, metrics)?.cpuPercent ?? null
-    setLive([...live.filter(({ at }) => at >= from), { at: metrics.at, cpu }])
+    const value = loadOfServices(ids, metrics)?.cpuPercent ?? null
+    setLive([...live.filter(({ at }) => at >= from), { at: metrics.at, value }])
   }
-  const earlier = (recorded?.times ?? [])
-    .map((at, index) => ({ at, cpu: recorded?.cpu[0]?.values[index] ?? null }))
-    .filter(({ at }) => at >= from && at < (live[0]?.at ?? Infinity))
-  const points = [...earlier, ...live].flatMap(({ at, cpu }) => (cpu === null ? [] : { at, cpu }))
-  const peak = Math.max(MIN_SCALE_PERCENT, ...points.map(({ cpu }) => cpu))
-  return (
-    <Sparkline
-      color={1}
-      maxStep={Math.max(MAX_STEP_MS, 2.5 * metrics.paceMs) / TREND_WINDOW_MS}
-      points={points.map(({ at, cpu }) => ({ x: (at - from) / TREND_WINDOW_MS, y: cpu / peak }))}
-    />
-  )
+  const earlier = (recorded?.times ?? []).map((at, index) => ({
+    at,
+    value: recorded?.cpu[0]?.values[index] ?? null,
+  }))
+  const toPeak = (values: readonly number[]) => Math.max(MIN_SCALE_PERCENT, ...values)
+  return <Sparkline color={1} {...toSparkline([...earlier, ...live], metrics, toPeak)} />
 }
