@@ -25,13 +25,14 @@ export interface RecentTaskExitsProps {
   readonly service: Service
   /** Includes stopped tasks. */
   readonly tasks: readonly Task[]
+  readonly isLatestOnly?: boolean
 }
 
-export function RecentTaskExits({ service, tasks }: RecentTaskExitsProps) {
+export function RecentTaskExits({ service, tasks, isLatestOnly = false }: RecentTaskExitsProps) {
   const exits = tasks
     .filter((task) => isUnexpectedExit(service, task))
     .toSorted((a, b) => b.since.localeCompare(a.since))
-    .slice(0, MAX_EXITS)
+    .slice(0, isLatestOnly ? 1 : MAX_EXITS)
   return (
     <ul className={classes.exits} aria-label={`Recent task exits for ${service.name}`}>
       {exits.map((task, index) => (

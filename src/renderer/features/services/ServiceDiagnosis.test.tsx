@@ -38,3 +38,19 @@ it('shows a single line while collapsed, and suggested fixes once expanded', asy
   await userEvent.click(screen.getByRole('button', { name: 'Show details' }))
   expect(screen.getByText('Stop the service for now')).toBeVisible()
 })
+
+it('shows the last lines of a crash loop at once', async () => {
+  const at = '2026-01-01T10:00:00Z'
+  const line = { seq: 0, at, stream: 'stderr', taskId: 't', serviceId: 's', nodeId: 'n', cut: false } as const
+  renderCluster(
+    <ServiceDiagnosis service={looping('exit 1')} tasks={[failed('task: non-zero exit (1)')]} />,
+    {
+      answers: {
+        *'logs.read'() {
+          yield { kind: 'lines', lines: [{ ...line, text: 'FATAL: SMTP_HOST is not set' }] }
+        },
+      },
+    },
+  )
+  expect(await screen.findByText(/FATAL: SMTP_HOST/)).toBeVisible()
+})

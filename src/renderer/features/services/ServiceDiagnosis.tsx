@@ -80,6 +80,9 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
           </UnstyledButton>
         )}
       </p>
+      {!isOneLine && isCrashLooping && tasks !== null && (
+        <RecentTaskExits service={service} tasks={tasks} isLatestOnly={!isOpen} />
+      )}
       {!isOneLine && firstRemedy !== undefined && (
         <ul className={classes.help} aria-label="Suggested fixes">
           <Remedy remedy={firstRemedy} />
@@ -89,7 +92,6 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
       {isOpen && (
         <>
           {placement !== null && <PlacementMatrix table={placement} />}
-          {isCrashLooping && tasks !== null && <RecentTaskExits service={service} tasks={tasks} />}
           {reason.engine !== null && <p className={classes.engine}>{reason.engine}</p>}
         </>
       )}
