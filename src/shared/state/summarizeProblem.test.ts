@@ -16,3 +16,13 @@ it('names the affected services instead of their stack, and the cause', () => {
   })
   expect(summary).toBe('shop_pinned is down. shop_web is degraded. The server is off.')
 })
+
+it.each([
+  ['job report failed', 'Job report failed.'],
+  ['job is running 0 of 1 replica', 'job is running 0 of 1 replica.'],
+])('capitalizes "%s" unless it starts with a name', (text, expected) => {
+  const problems = [stub<Problem>({ because: '' }), stub<Problem>({ text })]
+  expect(summarizeProblem({ id: 'a', severity: 'degraded', mutedUntil: null, problems, affected: [] })).toBe(
+    expected,
+  )
+})

@@ -2,7 +2,7 @@ export const toLine = (text: string): string => text.replaceAll(/[\s\p{Cc}]+/gu,
 
 /** Other words keep their case, because they can be the name of a node or service. */
 const SENTENCE_START =
-  /(?<=^|\. )(?=(?:the|an?|its?|this|no|none|one|too|port|encrypted|exited|exits) )[a-z]/g
+  /(?<=^|\. )(?=(?:the|an?|its?|this|no|none|one|too|port|encrypted|exited|exits|job(?! is | has )) )[a-z]/g
 
 /** Rewords a clause or an error message for a summary, without error codes and chains of colons. */
 export function toSentences(because: string | null): string {

@@ -30,7 +30,9 @@ export function stackColumns(
       width: 136,
       hideable: false,
       sortBy: (stack) =>
-        statusOrder.findIndex((each) => each === stackStatus({ ...stack, deployProblem: undefined }).word),
+        statusOrder.findIndex(
+          (each) => each === stackStatus({ ...stack, running: 0, deployProblem: undefined }).word,
+        ),
       text: (stack) => stackStatus(stack).word,
       cell: (stack) => {
         const { status, word } = stackStatus(stack)

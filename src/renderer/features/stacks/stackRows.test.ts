@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { stackRows } from './stackRows.ts'
+import { stackRows, toStackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
 describe('stackRows', () => {
@@ -25,7 +25,8 @@ describe('stackRows', () => {
     )
     expect(auth?.name).toBe('auth')
     expect(shop).toMatchObject({ name: 'shop', running: 2, desired: 3, health: 'degraded', isDown: true })
-    expect(shop && stackStatus(shop).word).toBe('Down')
+    expect(shop && stackStatus(shop).word).toBe('Partly down')
+    expect(shop && stackStatus({ ...shop, running: 0 }).word).toBe('Down')
   })
   it('includes a stack that has only networks left', () => {
     const network = sampleNetwork({ stack: 'shop' })
@@ -43,4 +44,11 @@ it('does not call a stack down because its migration failed', () => {
   })
   const [shop] = stackRows([migrate, sampleService({ stack: 'shop' })], [])
   expect(shop && stackStatus(shop).word).toBe('Degraded')
+})
+
+it('calls a failed job failed, as its page does', () => {
+  const reason = { plain: 'Exited with code 2', engine: null, final: true } as const
+  const job = sampleService({ mode: { kind: 'global-job' }, health: 'degraded', running: 0, reason })
+  expect(stackStatus(toStackRow('report', [job], [])).word).toBe('Failed')
+  expect(stackStatus(toStackRow('shop', [job, sampleService()], [])).word).toBe('Degraded')
 })

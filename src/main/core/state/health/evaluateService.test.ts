@@ -272,7 +272,7 @@ describe('a job', () => {
 
   it.each([job, runOnce])('has failed once Docker starts no other task', (service) => {
     const failed = task(1, 'failed', 1, 5, crash)
-    expect(evaluate(service, [failed], 60).reason?.final).toBe(true)
+    expect(evaluate(service, [failed], 10)).toMatchObject({ health: 'degraded', reason: { final: true } })
     expect(evaluate(service, [failed, task(1, 'ready', 5)], 60).reason?.final).toBeUndefined()
   })
 

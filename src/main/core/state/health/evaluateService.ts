@@ -95,7 +95,7 @@ export function evaluateService(
   return {
     ...withHealth,
     // Swarm never replaces the task, so there is no start to wait for.
-    ...(hasFailed && health === 'starting' && isRunOnce(service) && { health: 'degraded' }),
+    ...(hasFailed && health === 'starting' && { health: 'degraded' }),
     reason: {
       ...reason,
       ...(hasFailed && { final: true }),
