@@ -107,6 +107,7 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       >
         <KeyValueEditor
           noun="build secret"
+          isSecret
           pairs={secrets}
           onChange={(secrets) => form.set({ secrets })}
           keyPlaceholder="NPM_TOKEN"

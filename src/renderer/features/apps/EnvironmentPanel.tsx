@@ -227,6 +227,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       >
         <KeyValueEditor
           noun="volume"
+          isSecret={false}
           pairs={values.volumes}
           onChange={(volumes) => form.set({ volumes })}
           keyPlaceholder={`${app.name}_data`}

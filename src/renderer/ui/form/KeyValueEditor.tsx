@@ -16,6 +16,8 @@ export interface KeyValueEditorProps {
   readonly noun: string
   /** Validation errors, keyed by the index in `pairs`. */
   readonly errors?: Readonly<Record<number, { readonly key?: string; readonly value?: string } | undefined>>
+  /** Masks all values or none. By default, those that may be secret are masked. */
+  readonly isSecret?: boolean
   readonly disabled?: boolean
   readonly keyPlaceholder?: string
   readonly valuePlaceholder?: string
@@ -26,6 +28,7 @@ export function KeyValueEditor({
   onChange,
   noun,
   errors = {},
+  isSecret,
   disabled = false,
   keyPlaceholder = 'key',
   valuePlaceholder = 'value',
@@ -50,6 +53,10 @@ export function KeyValueEditor({
             =
           </span>
           <ValueInput
+            // A revealed value must not pass that state to the next row when its row is removed.
+            key={pair.key}
+            variable={pair.key}
+            isSecret={isSecret}
             className={classes.field}
             aria-label={`Value of ${noun} ${index + 1}`}
             placeholder={valuePlaceholder}

@@ -2,6 +2,7 @@
 import { ActionIcon, Menu, Select, TextInput, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { AppPlan } from '../../../../shared/model/apps/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/clusterHooks.ts'
@@ -130,6 +131,8 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
     <TextInput
       {...commonProps}
       type={kind === 'newSecret' ? 'password' : 'text'}
+      // The menu takes the place of a reveal button, so a plain value is shown while it has focus.
+      data-secret={mayBeSecret(name, value) || undefined}
       placeholder={kind === 'newSecret' ? 'secret value' : ''}
       value={value}
       onChange={(event) => onChange({ ...variable, value: event.currentTarget.value })}

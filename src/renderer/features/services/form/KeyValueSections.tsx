@@ -1,8 +1,7 @@
 // Form sections that edit key-value pairs: environment variables, labels and log driver options.
 import { ActionIcon, Button, Popover, Textarea, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
-import { Fragment, useState, type ComponentProps } from 'react'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { Fragment, useState } from 'react'
 import { parseEnvStatement } from '../../../../shared/compose/parseEnvStatement.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
@@ -129,15 +128,6 @@ export interface PairRowsProps extends SectionProps {
 }
 
 /**
- * Masks the value if it looks like a secret. Only the initial value is checked, so the input does not switch
- * between masked and plain text while the user types.
- */
-function ExistingValueInput(props: ComponentProps<typeof ValueInput> & { readonly 'aria-label': string }) {
-  const [isSecret] = useState(() => mayBeSecret(props['aria-label'], props.value || undefined))
-  return <ValueInput placeholder="value" spellCheck={false} isSecret={isSecret} {...props} />
-}
-
-/**
  * Returns a note such as "set by its stack" if a stack or Swarmdeck manages the label. The form shows such
  * labels as read-only. Returns null for any other label.
  */
@@ -229,17 +219,15 @@ export function PairRows({
               />
             )}
             <div className={classes.control}>
-              {known ? (
-                <ExistingValueInput key={key} className={classes.wide} aria-label={key} {...valueProps} />
-              ) : (
-                <ValueInput
-                  className={classes.wide}
-                  aria-label={`Value of ${noun} ${index + 1}`}
-                  placeholder="value"
-                  spellCheck={false}
-                  {...valueProps}
-                />
-              )}
+              <ValueInput
+                key={key}
+                variable={key}
+                className={classes.wide}
+                aria-label={known ? key : `Value of ${noun} ${index + 1}`}
+                placeholder="value"
+                spellCheck={false}
+                {...valueProps}
+              />
               {ownerNote === null ? (
                 <ActionIcon
                   aria-label={`Remove ${noun} ${key === '' ? index + 1 : key}`}

@@ -5,7 +5,6 @@ import { IconX } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { KEEP_ENV_CHOICE } from '../../../../shared/compose/projectRecord.ts'
 import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
-import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { withoutVariable, withProfile, withVariable } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
@@ -60,7 +59,7 @@ export function VariablesPanel({ source, missing, onChange, children, ...props }
             <li key={variable.name} data-from={variable.from}>
               <ValueInput
                 label={<code>{variable.name}</code>}
-                isSecret={mayBeSecret(variable.name)}
+                variable={variable.name}
                 placeholder={variable.value ?? (variable.from === 'missing' ? '' : '••••••')}
                 value={override ?? ''}
                 onChange={(event) => onChange(withVariable(source, variable.name, event.currentTarget.value))}
