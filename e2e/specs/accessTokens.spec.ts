@@ -11,9 +11,14 @@ test(
     await page.getByLabel('Name').fill('mia')
     await page.getByRole('radiogroup', { name: 'Role' }).getByText('Operator').click()
     await page.getByRole('combobox', { name: 'Only these stacks' }).click()
+    const create = page.getByRole('button', { name: 'Create token' })
+    const measureForm = () => create.evaluate((button) => button.closest('form')?.offsetHeight)
+    const height = await measureForm()
     await page.getByRole('option', { name: 'shop', exact: true }).click()
     await page.keyboard.press('Escape')
-    await page.getByRole('button', { name: 'Create token' }).click()
+    // Leaving the field also adds a stack, so a change in height would move the button during a click.
+    expect(await measureForm()).toBe(height)
+    await create.click()
     const token = await page.getByLabel('Token', { exact: true }).innerText()
     await expect(page.getByRole('row', { name: /^mia/ })).toContainText('shop')
 

@@ -59,6 +59,10 @@ export function CreateTokenForm({ onClose }: { readonly onClose: () => void }) {
   })
   const selectedRole = form.values.role
   const stacks = selectedRole === 'admin' ? [] : form.values.stacks
+  const description =
+    selectedRole === 'operator' && stacks.length > 0
+      ? stackOperatorDescription
+      : roleDescriptions[selectedRole]
   const stackNames = useStackNames(form.values.clusters)
   const add = useMutation({
     mutationFn: (draft: NonNullable<typeof form.data>) => client.people.add(draft),
@@ -88,11 +92,11 @@ export function CreateTokenForm({ onClose }: { readonly onClose: () => void }) {
             {...form.field('role')}
             data={role.options.map((value) => ({ value, label: roleNames[value] }))}
           />
-          <p className={classes.about}>
-            {selectedRole === 'operator' && stacks.length > 0
-              ? stackOperatorDescription
-              : roleDescriptions[selectedRole]}
-          </p>
+          <div className={classes.about}>
+            <p>{description}</p>
+            {/* Reserves the height. A click on Create token can add a stack, and must not move the button. */}
+            {selectedRole === 'operator' && <p aria-hidden>{stackOperatorDescription}</p>}
+          </div>
         </div>
         <MultiSelect
           label="Only these clusters"
