@@ -24,8 +24,12 @@ export const templateField = z.object({
   value: z.string().default(''),
   choices: z.array(z.object({ value: z.string(), label: z.string() })).default([]),
   required: z.boolean().default(true),
+  minLength: z.number().int().optional(),
 })
 export type TemplateField = z.infer<typeof templateField>
+
+export const checkMinLength = ({ minLength = 0 }: TemplateField, value: string): string | null =>
+  value !== '' && value.length < minLength ? `Enter at least ${minLength} characters.` : null
 
 /** Who can access the app right after it is deployed, and what the user should do first. */
 export const firstVisit = z.object({

@@ -366,3 +366,10 @@ it('keeps the previous hash of each reworded template', () => {
     expect.arrayContaining([...DIGEST_ALIASES.values()]),
   )
 })
+
+it('refuses a password that the app would reject', async () => {
+  await expect(fill('miniflux', { values: { admin_password: 'abcde' } })).rejects.toMatchObject({
+    field: 'admin_password',
+  })
+  await expect(fill('miniflux', { values: { admin_password: 'abcdef' } })).resolves.toBeDefined()
+})

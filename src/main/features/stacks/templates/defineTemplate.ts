@@ -90,7 +90,9 @@ export function defineTemplate(definition: TemplateDefinition): Template {
   const { id, name, version, memory, storage = '', site, compose, files = {} } = template
   const { place, creates, secretFiles } = summarizeCompose(compose)
   const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
-  const digest = digestOf(template)
+  // A limit of the form changes no deployed file, so it must not make Swarmdeck offer an update.
+  const asks = template.asks?.map((field) => ({ ...field, minLength: undefined }))
+  const digest = digestOf({ ...template, asks })
   return {
     entry: {
       catalogue: '',

@@ -8,7 +8,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import type { TemplateAnswers } from '../../../../shared/model/apps/template.ts'
+import { checkMinLength, type TemplateAnswers } from '../../../../shared/model/apps/template.ts'
 import { digestOf, type Site, type Template } from './template.ts'
 import { withDatabaseDnsrr } from './databaseEndpoints.ts'
 import { withLogLimits } from './logLimits.ts'
@@ -61,6 +61,14 @@ export async function fillTemplate(
     )
   if (entry.site !== null && answers.domain === '' && answers.port === null)
     throw new AppError('input.invalid', `Without a domain, ${entry.name} needs a port.`, { field: 'port' })
+  for (const field of entry.fields) {
+    const problem = checkMinLength(field, answers.values[field.name] ?? '')
+    if (problem !== null)
+      throw new AppError('input.invalid', `${field.label} is too short.`, {
+        field: field.name,
+        hint: problem,
+      })
+  }
   const usedPorts = new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
   if (answers.port !== null) usedPorts.add(answers.port)
   const freePort = (from: number): number => {

@@ -31,6 +31,8 @@ function fromCatalog(changes: object): Template {
 it('offers an update for new files, but not for a new description or category', () => {
   const { digest } = builtIn({})
   expect(isOutdated(digest, builtIn({ sentence: 'Other', category: 'Media' }))).toBe(false)
+  const ask = { name: 'a', label: 'A' }
+  expect(builtIn({ asks: [{ ...ask, minLength: 6 }] }).digest).toBe(builtIn({ asks: [ask] }).digest)
   expect(isOutdated(digest, builtIn({ compose: 'services: { a: {} }' }))).toBe(true)
 })
 

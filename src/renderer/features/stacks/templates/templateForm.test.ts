@@ -68,3 +68,11 @@ it('reports errors by field, and does not require a port if a domain is set', ()
   ])
   expect(validateTemplateForm(git, { ...form, domain: 'git.example.com' }, target)).not.toHaveProperty('port')
 })
+
+it('reports a password that is too short at its field', () => {
+  const template = { ...git, fields: git.fields.slice(1).map((field) => ({ ...field, minLength: 6 })) }
+  const check = (pw: string) =>
+    validateTemplateForm(template, { ...createDefaultForm(template, target), values: { pw } }, target)
+  expect(check('abcde')).toEqual({ pw: 'Enter at least 6 characters.' })
+  expect(check('abcdef')).toEqual({})
+})

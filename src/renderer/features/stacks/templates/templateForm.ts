@@ -6,7 +6,7 @@ import { domainName } from '../../../../shared/model/apps/proxy.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { stackName } from '../../../../shared/model/swarm/stack.ts'
-import type { TemplateEntry } from '../../../../shared/model/apps/template.ts'
+import { checkMinLength, type TemplateEntry } from '../../../../shared/model/apps/template.ts'
 import { findDataNodes } from '../../storage/findDataNodes.ts'
 import { randomText } from '../../../../shared/util/randomText.ts'
 
@@ -101,7 +101,11 @@ export function validateTemplateForm(
   for (const field of template.fields) {
     const value = form.values[field.name] ?? ''
     const problem =
-      field.of === 'port' ? validatePort(value) : field.required && value === '' ? 'Enter a value.' : null
+      field.of === 'port'
+        ? validatePort(value)
+        : field.required && value === ''
+          ? 'Enter a value.'
+          : checkMinLength(field, value)
     if (problem !== null) errors[field.name] = problem
   }
   return errors

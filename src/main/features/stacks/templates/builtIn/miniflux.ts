@@ -13,7 +13,13 @@ export const miniflux = defineTemplate({
   site: { service: 'miniflux', port: 8080, published: 8083 },
   asks: [
     { name: 'ADMIN_USER', label: 'Admin user name', value: 'admin' },
-    { name: 'admin_password', label: 'Password', description: 'At least 6 characters.', of: 'password' },
+    {
+      name: 'admin_password',
+      label: 'Password',
+      description: 'At least 6 characters.',
+      of: 'password',
+      minLength: 6,
+    },
   ],
   checkedAgainst: [{ repository: 'miniflux/v2', version: '2.3.3' }],
   firstVisit: {
