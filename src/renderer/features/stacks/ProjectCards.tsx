@@ -144,7 +144,7 @@ function LastDeployCard({ connectionId, stack: { name }, newest }: CardProps & {
     return (
       <Panel title="Last deploy" action={<Link to={progress}>Log</Link>}>
         <StatusLabel status="bad">Failed; nothing was changed</StatusLabel>
-        <p className={classes.second}>
+        <p className={classes.outcome}>
           <RelativeTime at={last.startedAt} suffix="ago" /> · {last.detail}
         </p>
       </Panel>
@@ -157,7 +157,7 @@ function LastDeployCard({ connectionId, stack: { name }, newest }: CardProps & {
       <StatusLabel status={status} wrap>
         {word} · {describeRollback(newest) || formatCode(newest) || `revision ${newest.number}`}
       </StatusLabel>
-      <p className={classes.second} title={newest.detail}>
+      <p className={classes.outcome}>
         <RelativeTime at={newest.at} suffix="ago" />
         {newest.detail !== '' && ` · ${newest.detail}`}
       </p>
