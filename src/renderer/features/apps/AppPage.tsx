@@ -1,8 +1,9 @@
 // The app detail page, with Overview and Logs tabs.
 import { Button } from '@mantine/core'
-import { useMemo } from 'react'
+import { Fragment, useMemo } from 'react'
 import { Link, useParams } from 'react-router'
 import { appsOf } from '../../../shared/apps/appStateLabels.ts'
+import { databasesOf } from '../../../shared/databases/databaseStateLabels.ts'
 import type { App } from '../../../shared/model/apps/app.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
@@ -58,8 +59,17 @@ export function AppPage() {
           }
         >
           {isRemoved
-            ? 'The app’s repository was not changed.'
+            ? 'Its repository, secrets and networks were kept.'
             : 'The app may have been removed, or the URL may be incorrect.'}
+          {databasesOf(name, services).map(({ service: database }) => (
+            <Fragment key={database.id}>
+              {' '}
+              The database <Link to={address.service(connection.id, database.name)}>
+                {database.name}
+              </Link>{' '}
+              still exists, with its data.
+            </Fragment>
+          ))}
         </EmptyState>
       </WhenLoaded>
     )

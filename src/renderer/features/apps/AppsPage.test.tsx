@@ -134,8 +134,14 @@ it('does not count an app with an unreachable repository as up to date', async (
 it('shows that a previously deployed app was removed', async () => {
   const build = { id: 1, app: 'returns', commit: 'aaaaaaaaaaaa', subject: '', by: 'mia', at, seconds: 60 }
   const builds = [{ ...build, state: 'deployed' as const, detail: '', node: '', listensOn: null }]
-  renderCluster(returnsPage, { answers: { ...answers, 'apps.builds': () => builds } })
+  const record = { app: 'returns', engine: 'postgres', prefix: 'DATABASE', passwordAs: 'variable' }
+  const database = service({ name: 'returns-db', labels: { 'swarmdeck.database': JSON.stringify(record) } })
+  renderCluster(returnsPage, {
+    answers: { ...answers, 'apps.builds': () => builds },
+    snapshot: { services: [database] },
+  })
   expect(await screen.findByText('returns was removed')).toBeVisible()
+  expect(screen.getByRole('link', { name: 'returns-db' })).toBeVisible()
 })
 
 it('shows that auto-deploy skips the latest commit after switching to an older version', async () => {
