@@ -118,3 +118,25 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
     await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 60_000 })
   })
 })
+
+test('a template can be deployed with the keyboard', async ({ demo }) => {
+  const { page, main } = demo
+  await demo.goTo('deploy')
+  await main.getByRole('link').getByText('Miniflux', { exact: true }).click()
+  const node = main.getByRole('combobox', { name: 'Storage node' })
+  await node.click()
+  await page.keyboard.press('Escape')
+  await expect(page.getByRole('listbox')).toBeHidden()
+  await expect(node).toBeFocused()
+
+  const content = page.locator('#content > [tabindex]')
+  await demo.button('Edit as compose file').click()
+  await expect(main.getByRole('heading', { name: 'New stack' })).toBeVisible()
+  await demo.button('Review and deploy').press('Space')
+  const deploy = main.getByRole('button', { name: /^Deploy/ })
+  await expect(deploy).toBeEnabled()
+  await expect(content).toBeFocused()
+  await deploy.press('Space')
+  await expect(page).toHaveURL(/step=deploy/)
+  await expect(content).toBeFocused()
+})

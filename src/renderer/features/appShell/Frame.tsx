@@ -142,14 +142,17 @@ function useScrollAndFocusRestoration() {
     element?.addEventListener('focusin', remember)
     return () => element?.removeEventListener('focusin', remember)
   }, [key])
+  // The stack editor's steps are pages with the same path.
+  const step = new URLSearchParams(useLocation().search).get('step')
   useEffect(() => {
     // Focus the new page only if nothing else, such as a sidebar link, has focus.
-    if (document.activeElement !== document.body) return
+    const focused = document.activeElement
+    if (focused !== document.body && !focused?.closest('[hidden]')) return
     const selector = kind === NavigationType.Pop ? focusSelectors.current.get(key) : undefined
     const previous = selector === undefined ? null : ref.current?.querySelector<HTMLElement>(selector)
     ;(previous ?? ref.current)?.focus({ preventScroll: true })
     // oxlint-disable-next-line react/exhaustive-deps -- as above
-  }, [pathname])
+  }, [pathname, step])
   return ref
 }
 

@@ -121,7 +121,9 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
       onDragLeave={onDrag}
       onDrop={onDrag}
       onKeyDown={(event) => {
-        if (event.key === 'Escape' && !event.defaultPrevented) closeForm()
+        const closesDropdown =
+          event.target instanceof Element && event.target.hasAttribute('data-mantine-stop-propagation')
+        if (event.key === 'Escape' && !event.defaultPrevented && !closesDropdown) closeForm()
       }}
     >
       <div className={classes.scroll}>
