@@ -2,6 +2,7 @@
 // from Swarmdeck's activity history.
 import { Radio, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
+import { useContext } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { describeBuiltImage } from '../../../shared/compose/builtImages.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
@@ -14,7 +15,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { findEarlierImages } from './earlierImages.ts'
 import { useReleases } from './useReleases.ts'
-import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
+import { ActionOriginContext, type ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type RollbackAction = Extract<ActionInput, { readonly kind: 'service.rollback' }>
 
@@ -43,8 +44,9 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
     enabled: service !== undefined,
   }).data
   const releases = useReleases(connectionId, service)
+  const isUndo = useContext(ActionOriginContext).undoes !== undefined
   const olderImages =
-    service === undefined
+    service === undefined || isUndo
       ? []
       : findEarlierImages(events ?? [], service.image, cluster?.nodes).slice(0, MAX_OLDER_IMAGES)
   // Store the action when the user chooses an image. If it were rebuilt on each render, `from` would always
