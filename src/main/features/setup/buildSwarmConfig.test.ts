@@ -297,6 +297,14 @@ describe('resuming', () => {
     expect(spec.machines.map(({ role }) => role)).toEqual(['manager', 'manager', 'manager', 'worker'])
   })
 
+  it('ignores the failed check of a skipped server', () => {
+    const input = createInput()
+    const checks = input.checks.map((each) => (each.machineId === 'fra1' ? { ...each, facts: null } : each))
+    const later = { ...input, checks, previous: buildRunSpec(input) }
+    expect(() => buildRunSpec(later)).toThrow('could not be inspected')
+    expect(buildRunSpec({ ...later, skippedIds: ['fra1'] }).first).toBe('fra2')
+  })
+
   describe('with some servers rechecked', () => {
     const before = buildRunSpec(createInput())
     /** Only the given servers have check results. Their default route uses the public address. */

@@ -1,12 +1,6 @@
 // Builds the configuration that a setup runs with: each server's role and address, and the swarm options.
 // Settings that the user did not choose get recommended values, based on the server check results.
-import type {
-  MachineFacts,
-  MachineFinding,
-  MachineCheck,
-  MachinePlan,
-  Setup,
-} from '../../../shared/model/setup/setup.ts'
+import type { MachineFacts, MachineFinding, MachineCheck, Setup } from '../../../shared/model/setup/setup.ts'
 import { getNetworkAddress, isLanAddress } from '../../../shared/network/addresses.ts'
 import { isRepaired, repairsOf } from './automaticFixes.ts'
 import { planFirewall } from './firewallPlan.ts'
@@ -49,18 +43,25 @@ function countFindings(check: MachineCheck | undefined, severity: MachineFinding
   return check.findings.filter((each) => each.severity === severity && !isRepaired(each, repairs)).length
 }
 
-/** Uses the recommended role for servers that the user has not configured. */
-export function plansOf(input: RoleInput): ReadonlyMap<string, MachinePlan> {
-  const { choices } = input
+/**
+ * A server that has started joining keeps its role. Any other server gets the user's choice, or else its role in
+ * the previous run, or else the recommendation.
+ */
+export function rolesOf(
+  input: RoleInput & Pick<ReadinessInput, 'kind' | 'previous' | 'startedIds'>,
+): NonNullable<Setup['roles']> {
+  const { kind, choices, previous, startedIds } = input
   const managers = new Set(recommendationOf(input).managers)
-  return new Map(
-    choices.machines.map(({ id }) => [
-      id,
-      choices.plans[id] ?? {
-        role: managers.has(id) ? 'manager' : 'worker',
-        advertise: null,
-      },
-    ]),
+  // The previous roles counted on the first manager, so they no longer apply after its removal.
+  const isAbandoned = kind === 'new' && previous?.first === null
+  return Object.fromEntries(
+    choices.machines.map(({ id }): [string, { role: MachineSpec['role']; isFixed: boolean }] => {
+      const before = previous?.machines.find((each) => each.id === id)?.role
+      if (before !== undefined && startedIds.has(id)) return [id, { role: before, isFixed: true }]
+      const recommended = managers.has(id) ? 'manager' : 'worker'
+      const role = choices.plans[id]?.role ?? (isAbandoned ? undefined : before) ?? recommended
+      return [id, { role, isFixed: false }]
+    }),
   )
 }
 
@@ -140,39 +141,33 @@ export function optionsOf(
 export function buildRunSpec(input: RunSpecInput): RunSpec {
   assertReady(input)
   const { choices, previous, startedIds } = input
-  const plans = plansOf(input)
+  const roles = rolesOf(input)
   const addresses = addressesOf(input)
   const machines = choices.machines.map((machine): MachineSpec => {
     const before = previous?.machines.find(({ id }) => id === machine.id)
     // A server that has started joining keeps its role and address.
     if (before !== undefined && startedIds.has(machine.id)) return before
-    const plan = plans.get(machine.id)
+    const role = roles[machine.id]?.role
     const name = factsOf(input.localChecks, machine.id)?.hostname ?? before?.name ?? hostOf(machine)
     const address = addresses.get(machine.id)
-    if (plan === undefined || address === undefined) {
+    if (role === undefined || address === undefined) {
       throw notReadyError(
         `Swarmdeck found no IP address that the other servers can use to reach ${name}.`,
         'checks',
       )
     }
-    const role = choices.plans[machine.id] === undefined && before !== undefined ? before.role : plan.role
     return { id: machine.id, name, address, role }
   })
   validateAssignments(input, machines)
   const advertised = new Map(machines.map(({ id, address }) => [id, address]))
-  const previousFirst = previous?.first ?? null
   const existingConnection =
     input.kind === 'join' && input.connectionId !== null ? { id: input.connectionId, added: false } : null
-  const first =
-    previousFirst !== null && startedIds.has(previousFirst)
-      ? previousFirst
-      : machines.find(({ role }) => role === 'manager')?.id
   return {
     setupId: input.setupId,
     kind: input.kind,
     name: choices.name,
     machines,
-    first: input.kind === 'new' ? (first ?? null) : null,
+    first: input.kind === 'new' ? selectFirstManager(input, machines) : null,
     options: optionsOf(input),
     verifyImage: choices.verifyImage,
     mtu: findReducedMtu(input.checks, advertised) ?? previous?.mtu ?? null,
@@ -184,6 +179,21 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
     nodeIds: previous?.nodeIds ?? {},
     connection: previous?.connection ?? existingConnection,
   }
+}
+
+/** Picks the server that creates the swarm. If the swarm exists, only a manager that has joined qualifies. */
+function selectFirstManager(
+  { previous, startedIds, skippedIds = [] }: RunSpecInput,
+  machines: readonly MachineSpec[],
+): string {
+  const managers = machines.filter(({ role }) => role === 'manager')
+  const candidates = managers.filter(({ id }) => !skippedIds.includes(id))
+  const first =
+    candidates.find(({ id }) => id === previous?.first && startedIds.has(id)) ??
+    candidates.find(({ id }) => !previous?.swarmId || id in previous.nodeIds || id === previous.first)
+  if (first !== undefined) return first.id
+  const name = managers.find(({ id }) => skippedIds.includes(id))?.name ?? 'The server'
+  throw notReadyError(`${name} cannot be skipped, because it is the only manager.`, 'without')
 }
 
 // The code below recommends an advertise address for each server, on a network that all servers share.

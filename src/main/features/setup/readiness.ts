@@ -35,6 +35,7 @@ export interface ReadinessInput {
   /** The settings of the previous setup attempt. `startedIds` lists the servers that the attempt changed. */
   readonly previous: RunSpec | null
   readonly startedIds: ReadonlySet<string>
+  readonly skippedIds?: readonly string[]
   readonly repairs: readonly Repair[]
 }
 
@@ -79,7 +80,7 @@ export function assertReady(input: ReadinessInput): void {
     // A server that was part of an earlier setup attempt does not need a check result here. The preflight
     // step checks that server again when the setup runs.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
-    if (check === undefined && knownBefore) continue
+    if (knownBefore && (check === undefined || input.skippedIds?.includes(machine.id) === true)) continue
     if (check?.state !== 'done')
       throw notReadyError(`${name} has not been checked yet.`, 'checks', machine.id)
     const blocker = check.findings.find(

@@ -10,7 +10,7 @@ import { getFirewallRepairId } from './firewallPlan.ts'
 import { MachineHosts } from './serverConnections.ts'
 import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './automaticFixes.ts'
-import { addressesOf, optionsOf, plansOf, type RunSpecInput } from './buildSwarmConfig.ts'
+import { addressesOf, optionsOf, rolesOf, type RunSpecInput } from './buildSwarmConfig.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
@@ -66,6 +66,7 @@ export class SetupChecks {
       takenNames: this.#state.takenNames(),
       previous: spec,
       startedIds: new Set([...attemptedIds, ...skippedIds]),
+      skippedIds,
       repairs: repairsOf(checks, choices, kind === 'new'),
     }
   }
@@ -135,10 +136,17 @@ export class SetupChecks {
   }
 
   #checkContext(): CheckContext {
-    const { kind, choices, spec } = this.#state.document
+    const { kind, choices, spec, attemptedIds } = this.#state.document
     const { localChecks, nodeAddresses } = this.checker
-    const roles = { choices, localChecks, existing: this.#countExistingNodes() }
-    const managers = [...plansOf(roles)].flatMap(([id, { role }]) => (role === 'manager' ? [id] : []))
+    const roles = rolesOf({
+      kind,
+      choices,
+      localChecks,
+      existing: this.#countExistingNodes(),
+      previous: spec,
+      startedIds: new Set(attemptedIds),
+    })
+    const managers = Object.entries(roles).flatMap(([id, { role }]) => (role === 'manager' ? [id] : []))
     return {
       machineIds: choices.machines.map(({ id }) => id),
       addresses: addressesOf({ choices, localChecks, previous: spec, nodeAddresses }),

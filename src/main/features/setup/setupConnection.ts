@@ -4,8 +4,32 @@ import type { RunSpec } from './setupDocument.ts'
 import { findUnusedName, type SetupDeps } from './setupDeps.ts'
 import type { SetupState } from './setupState.ts'
 
+/** Returns the setup's connection. For a new swarm, it leads to the first manager, also after that changed. */
+export async function ensureConnection(
+  deps: SetupDeps,
+  state: SetupState,
+  spec: RunSpec,
+): Promise<NonNullable<RunSpec['connection']>> {
+  const { clusters } = deps
+  const { kind, connection, first, swarmId } = spec
+  // The user may have removed the connection since the last run.
+  if (connection === null || (kind === 'new' && !clusters.all().some(({ id }) => id === connection.id)))
+    return saveConnection(deps, state, spec)
+  if (first === null || (swarmId !== null && first === state.document.spec?.first)) return connection
+  const { endpoint, secrets } = state.routeTo(first)
+  const saved = clusters.savedAs(endpoint)
+  if (saved === connection.id) return connection
+  // The swarm may be in use already, so keep the rules and settings that belong to its connection.
+  if (swarmId !== null && connection.added && saved === null) {
+    await clusters.update(connection.id, { endpoint: endpointWithSecrets(endpoint, secrets) })
+    return connection
+  }
+  await releaseConnection(deps, spec)
+  return saveConnection(deps, state, spec)
+}
+
 /** Saves a connection to the first server. Swarmdeck connects once the swarm exists. */
-export async function saveConnection(
+async function saveConnection(
   { clusters }: SetupDeps,
   state: SetupState,
   { name, first }: RunSpec,
@@ -44,6 +68,6 @@ export async function releaseConnection(
     else if (nameBefore !== undefined && clusters.connection(id).name === name)
       await clusters.update(id, { name: nameBefore })
   } catch (error) {
-    log('warn', 'Could not remove the connection after undoing a setup', { error: String(error) })
+    log('warn', 'Could not remove the connection of a setup', { error: String(error) })
   }
 }

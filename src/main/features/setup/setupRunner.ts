@@ -19,7 +19,7 @@ import { buildRunSpec } from './buildSwarmConfig.ts'
 import type { RunSpec, MachineSpec, SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import type { SetupChecks } from './setupChecks.ts'
-import { releaseConnection, saveConnection } from './setupConnection.ts'
+import { ensureConnection, releaseConnection } from './setupConnection.ts'
 import { type SetupState, withoutMachines } from './setupState.ts'
 
 /** The methods that the `swarm.addMachines` and `swarm.removeMachines` actions call. */
@@ -127,6 +127,12 @@ export class SetupRunner implements MachineSetup {
 
   add(skippedIds: readonly string[], connectionId: string): AcceptedAction {
     const { spec: planned, repairs } = this.#plan(skippedIds)
+    const previous = this.#state.document.spec
+    // Only `run` can move the connection, because an action already belongs to one.
+    if (previous !== null && previous.first !== planned.first)
+      throw new AppError('setup.notReady', 'The first manager has changed since the last run.', {
+        hint: 'Open the setup, and run it again from there.',
+      })
     const spec = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
     this.#assertMachinesAvailable(spec)
     // Until the setup has finished, the servers are not in use, so it is safe to stop their tasks.
@@ -252,17 +258,13 @@ export class SetupRunner implements MachineSetup {
   }
 
   /**
-   * Stores the spec, saves a connection to the swarm if there is none, and returns the connection's ID.
+   * Stores the spec, saves the connection to the swarm, and returns the connection's ID.
    * Throws AppError `setup.running` if another setup is using one of the servers.
    */
   async #saveSpec(spec: RunSpec): Promise<string> {
     this.#assertMachinesAvailable(spec)
     await this.#disconnecting
-    const { kind, connection: current } = spec
-    // The user may have removed the connection since the last run.
-    const exists = kind === 'join' || this.#deps.clusters.all().some(({ id }) => id === current?.id)
-    const connection =
-      current !== null && exists ? current : await saveConnection(this.#deps, this.#state, spec)
+    const connection = await ensureConnection(this.#deps, this.#state, spec)
     this.#state.write({ spec: { ...spec, connection }, connectionId: connection.id })
     return connection.id
   }

@@ -15,6 +15,7 @@ import {
   addressesOf,
   optionsOf,
   recommendationOf,
+  rolesOf,
   buildRunSpec,
   type RunSpecInput,
 } from './buildSwarmConfig.ts'
@@ -59,6 +60,7 @@ export class SetupSession {
       checks: input.checks.map((check) => withoutFixedFindings(check, this.#checks.repaired)),
       reach: [...input.reach],
       recommendation: recommendationOf(input),
+      roles: rolesOf(input),
       places: getNamesAndAddresses(input),
       addressPools: optionsOf(input).addressPools,
       repairs: input.repairs.filter(({ id: repair }) => !this.#checks.repaired.has(repair)),

@@ -4,12 +4,22 @@ import type { MachinePlan, Setup, SetupChoices } from '../../../shared/model/set
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status/status.ts'
 
-/** Returns a server's role and advertise address. If the user has not chosen a role, uses the recommendation. */
-export const planOf = ({ choices, recommendation }: Setup, id: string): MachinePlan =>
-  choices.plans[id] ?? {
-    role: recommendation.managers.includes(id) ? 'manager' : 'worker',
-    advertise: null,
+/** Returns a server's role and advertise address, including a choice that is not saved yet. */
+export function planOf({ choices, recommendation, roles }: Setup, id: string): MachinePlan {
+  const [chosen, planned] = [choices.plans[id], roles?.[id]]
+  const role = planned?.isFixed === true ? planned.role : (chosen ?? planned)?.role
+  return {
+    role: role ?? (recommendation.managers.includes(id) ? 'manager' : 'worker'),
+    advertise: chosen?.advertise ?? null,
   }
+}
+
+/** A new swarm needs another manager: one that has joined, or one that can create the swarm. */
+export function canSkip(setup: Setup, id: string): boolean {
+  const { kind, choices, inside } = setup
+  if (kind === 'join') return choices.machines.length > 1
+  return managersOf(setup).some((each) => each !== id && (inside.length === 0 || inside.includes(each)))
+}
 
 /** Returns the IDs of the servers that will become managers, in the order of the server list. */
 export const managersOf = (setup: Setup): readonly string[] =>

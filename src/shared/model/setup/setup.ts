@@ -74,6 +74,10 @@ export const setup = z.object({
    * why a swarm should not have exactly two managers.
    */
   recommendation: z.object({ managers: z.array(z.string()), text: z.string() }),
+  /** The role that each server will get. It is fixed once the server has started to join. */
+  roles: z
+    .record(z.string(), z.object({ role: z.enum(['manager', 'worker']), isFixed: z.boolean() }))
+    .optional(),
   /** Each server's last known hostname, and its chosen or recommended advertise address. */
   places: z.record(z.string(), z.object({ name: z.string().nullable(), address: z.string().nullable() })),
   /** The chosen or recommended address pools of a new swarm. Empty means Docker's default. */

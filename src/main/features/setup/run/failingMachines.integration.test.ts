@@ -172,6 +172,70 @@ describe('a server that goes down', () => {
   })
 })
 
+describe('the first manager', () => {
+  const savedHosts = () =>
+    app.clusters.all().map(({ name, endpoint }) => `${name} ${endpoint.kind === 'ssh' ? endpoint.host : ''}`)
+  const loseBeforeInit = async () => {
+    machines.machine('m1').dead = true
+    expect((await run()).setup.state).toBe('stopped')
+  }
+  const removeFirst = async (...others: string[]) => {
+    const all = app.setups.get(id).choices.machines
+    await app.setups.change(id, { machines: all.filter((each) => !['m1', ...others].includes(each.id)) })
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
+  }
+
+  it('can be skipped before it creates the swarm, and the connection follows', async () => {
+    await loseBeforeInit()
+    expect((await run(['m1'])).setup.state).toBe('done')
+    expect(machines.describeSwarm('m2').nodes).toEqual(allNodes.slice(1))
+    expect(savedHosts()).toEqual(['prod m2'])
+  })
+
+  it('can be skipped after other managers have joined, and the connection keeps its ID', async () => {
+    const { setup } = await runLosing('m1', (request) => request === 'm1 POST /networks/create')
+    const done = await run(['m1'])
+    expect([done.setup.state, done.setup.connectionId]).toEqual(['done', setup.connectionId])
+    expect(machines.describeSwarm('m2').nodes).toEqual(allNodes.slice(1))
+    expect(savedHosts()).toEqual(['prod m2'])
+  })
+
+  it('cannot be skipped while it is the only manager of the swarm', async () => {
+    failNextJoin('m2')
+    await run()
+    await expect(run(['m1'])).rejects.toThrow('m1 cannot be skipped, because it is the only manager.')
+    expect(savedHosts()).toEqual(['prod m1'])
+  })
+
+  it('can be removed, after which the recommended roles are shown and run', async () => {
+    await app.setups.change(id, { plans: {} })
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
+    await loseBeforeInit()
+    await removeFirst('m2', 'm3')
+    expect(app.setups.get(id).roles).toEqual({ m4: { role: 'manager', isFixed: false } })
+    expect((await run()).setup.state).toBe('done')
+    expect(savedHosts()).toEqual(['prod m4'])
+  })
+
+  it('is not replaced by an action, whose connection leads to the old server', async () => {
+    await loseBeforeInit()
+    await removeFirst()
+    const { runner } = app.setups.session(id)
+    expect(() => runner.add([], app.setups.get(id).connectionId ?? '')).toThrow('first manager has changed')
+  })
+
+  it('takes the connection along if its address is corrected', async () => {
+    const [, ...rest] = app.setups.get(id).choices.machines
+    await loseBeforeInit()
+    const moved = { id: 'm1', way: { kind: 'shared', host: 'm4' } } as const
+    await app.setups.change(id, { machines: [moved, ...rest.slice(0, 2)] })
+    app.setups.session(id).check(undefined)
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
+    await run()
+    expect(savedHosts()).toEqual(['prod m4'])
+  })
+})
+
 describe('undo with a server down', () => {
   const without = async (name: string): Promise<void> => {
     const { machines: all } = app.setups.get(id).choices

@@ -69,7 +69,8 @@ async function recordFirstManager(
   if (nodeId === null) return
   const { nodeIds, managers } = context.spec
   context.updateSpec({
-    swarmId,
+    // A manager without quorum does not report the swarm's ID.
+    swarmId: swarmId ?? context.spec.swarmId,
     nodeIds: { ...nodeIds, [machine.id]: nodeId },
     managers: [...new Set([...managers, nodeId])],
   })

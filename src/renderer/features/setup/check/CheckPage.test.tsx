@@ -259,6 +259,23 @@ describe('running the setup', () => {
     expect(page.inputsOf('actions.detach')).toEqual([{ operationId: 'o1' }])
   })
 
+  it('shows the roles that will run, and offers no Skip for the only manager', async () => {
+    const worker = { role: 'worker', isFixed: false } as const
+    const roles = { m1: { role: 'manager', isFixed: true }, m2: worker, m3: worker } as const
+    const setup = { ...setupNeedingRepairs(), roles, state: 'stopped', operationId: 'o1' } as const
+    const page = renderSetup(setup, 'check')
+    await screen.findByRole('button', { name: 'Undo…' })
+    const failed = operation(setup)
+    const steps = failed.steps.map((each) => ({ ...each, state: 'failed' as const }))
+    page.emitOperation({ ...failed, state: 'failed', steps })
+    await screen.findByRole('button', { name: 'Skip fra-2' })
+    expect(screen.queryByRole('button', { name: 'Skip fra-1' })).toBeNull()
+    const findRole = (name: string) =>
+      within(screen.getByRole('listitem', { name })).getByRole('radio', { checked: true })
+    expect(findRole('fra-2')).toHaveAccessibleName('Worker')
+    expect(findRole('fra-1')).toBeDisabled()
+  })
+
   it('shows why it stopped and offers to retry, skip the failed server or undo', async () => {
     const answers = {
       'setup.run': () => operation(setupNeedingRepairs()),

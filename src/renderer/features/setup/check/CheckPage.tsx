@@ -14,6 +14,7 @@ import { groupSteps, type GroupedSteps } from '../run/groupSteps.ts'
 import { RunFooter, useRunControls } from '../run/RunFooter.tsx'
 import { RunLog } from '../run/RunLog.tsx'
 import { SetupStepList } from '../run/SetupStepList.tsx'
+import { canSkip } from '../serverRoles.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
@@ -107,7 +108,7 @@ export function CheckPage() {
                   prompts={prompts}
                   isShown={(item) => !shared.items.has(item)}
                   steps={groupedSteps.byMachine.get(machine.id) ?? []}
-                  {...(failedIds.has(machine.id) && machines.length > 1
+                  {...(failedIds.has(machine.id) && canSkip(setup, machine.id)
                     ? { onSkip: () => run.start([machine.id]) }
                     : {})}
                 />

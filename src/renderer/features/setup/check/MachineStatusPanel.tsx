@@ -34,7 +34,7 @@ export interface MachineBlockProps {
   readonly isShown: (item: Repair | MachineFinding) => boolean
   /** The setup steps for this server. Empty until the setup starts. */
   readonly steps: readonly OperationStep[]
-  /** Resumes the setup without this server. Provided only if this server failed and there are other servers. */
+  /** Resumes the setup without this server. Provided only if this server failed and the others can continue. */
   readonly onSkip?: () => void
 }
 
@@ -90,7 +90,7 @@ export function MachineStatusPanel({ machine, keys, prompts, isShown, steps, onS
           { value: 'worker', label: 'Worker' },
         ]}
         value={planOf(setup, id).role}
-        disabled={isRunning || hasJoined}
+        disabled={isRunning || hasJoined || setup.roles?.[id]?.isFixed === true}
         onChange={(role) =>
           change((current) => withPlan(current, id, { role: role === 'manager' ? 'manager' : 'worker' }))
         }
