@@ -67,6 +67,8 @@ export function parseTarget(input: string): ParsedHop | string {
   const host = split[1] ?? ''
   const hostProblem = validate(hostName, host)
   if (hostProblem !== null) return hostProblem
+  if (/^\d+(\.\d+){3}-[\d.]+$/.test(host)) return 'Enter each address of the range on its own line.'
+  if (/^\d+\.[\d.]+$/.test(host) && !z.regexes.ipv4.test(host)) return `${host} is not a valid IP address.`
   const port = split[2] === undefined ? null : parsePort(split[2])
   if (typeof port === 'string') return port
   return { host, user, port }

@@ -210,3 +210,47 @@ describe('invalid input', () => {
     expect(parseHosts(' \n\t\n')).toEqual({ hosts: [], errors: [], notes: [] })
   })
 })
+
+describe('a pasted table', () => {
+  it.each([
+    ['tabs', 'oven\t10.20.0.11\nmixer\t10.20.0.12'],
+    ['commas', '10.20.0.11,oven\n10.20.0.12,mixer'],
+    ['a header in another language', 'Nom;Adresse\nfour;10.20.0.11\n;10.20.0.12'],
+    [
+      'a BOM, quotes and CRLF',
+      '\uFEFF"Name","IP"\r\n"a, ""b"" c","10.20.0.11"\r\n"c\r\nd","10.20.0.12"\r\n,\r\n',
+    ],
+    ['a title and empty cells', 'Our servers:\n\n#\tHostname\tIP address\n1\t\t10.20.0.11\n\tb\t10.20.0.12'],
+    ['one column', 'IP address\n10.20.0.11\n10.20.0.12'],
+  ])('with %s gives only the addresses', (_, text) => {
+    const { hosts, errors, notes } = parseHosts(text)
+    expect([hosts, errors]).toEqual([[host({ host: '10.20.0.11' }), host({ host: '10.20.0.12' })], []])
+    expect(notes).toHaveLength(1)
+  })
+
+  it('gives the user and the port', () =>
+    expect(only('host,user,port,role\nfra-1,ops,2222,manager')).toEqual(
+      host({ host: 'fra-1', user: 'ops', port: 2222 }),
+    ))
+
+  it.each([
+    ['oven,10.20.0.11', 'mixes names and IP addresses'],
+    ['Name,Public IP,Private IP\noven,10.20.0.11,10.30.0.11', 'Public IP, Private IP'],
+    ['Name,IP\noven,', 'no address'],
+    ['Name,IP,Port\noven,10.20.0.11,ssh', 'port number'],
+    ['10.20.0.311', 'not a valid IP address'],
+    ['010.020.000.011', 'not a valid IP address'],
+    ['10.20.0.11-13', 'range'],
+  ])('refuses %j', (text, expected) => expect(reason(text)).toContain(expected))
+
+  it.each([
+    ['server\nworker1', 2],
+    ['a,b\nc,d', 4],
+    ['10.20.0.11,10.20.0.12\n10.20.0.13,10.20.0.14', 4],
+    ['# host, old\na,b\n10.20.0.11.example.test', 3],
+    ['ssh -J a,b.test c\nssh -J a,b.test d', 2],
+  ])('is not assumed for %j', (text, count) => {
+    const { hosts, errors, notes } = parseHosts(text)
+    expect([hosts.length, errors, notes]).toEqual([count, [], []])
+  })
+})

@@ -1,10 +1,11 @@
-// Parses a pasted list of servers: addresses separated by line breaks or commas, ssh commands, or an Ansible
-// inventory.
+// Parses a pasted list of servers: addresses separated by line breaks or commas, ssh commands, a table or an
+// Ansible inventory.
 import { parseAddress } from '../../../shared/text/sshAddress.ts'
 import { type InputProblem, Inventory } from './inventory/inventory.ts'
 import { type InputLine, isIniSyntax, readIniInventory } from './inventory/readIniInventory.ts'
 import { isYamlSyntax, readYamlInventory } from './inventory/readYamlInventory.ts'
 import { type ParsedHost, toSshLogin } from './inventory/toSshLogin.ts'
+import { isIpLike, readServerTable } from './readServerTable.ts'
 
 export type { InputProblem, ParsedHost }
 export interface ParsedHosts {
@@ -18,6 +19,7 @@ export function parseHosts(input: string): ParsedHosts {
   // Text that is copied from a web page or a chat can contain no-break spaces and code fences.
   const rawLines = input
     .replaceAll('\u00a0', ' ')
+    .replaceAll(/[\u200b\ufeff]/g, '')
     .replaceAll(/^```\w*/gm, '')
     .split(/\r\n|\r|\n/)
   const lines = rawLines
@@ -25,6 +27,11 @@ export function parseHosts(input: string): ParsedHosts {
     .map((raw, index) => ({ line: index + 1, text: raw.trim().replace(/^[-*•$]\s+/, '') }))
     .filter(({ text }) => !/^($|[#;]|\/\/)/.test(text))
   const inventory = new Inventory()
+  // A table's title or notes can look like an inventory, so rule out only unmistakable inventories.
+  const table = /ansible_|^\s*\[[\w:-]+\]\s*$|^\s*hosts:/m.test(input)
+    ? null
+    : readServerTable(rawLines.join('\n'))
+  if (table !== null) return table
   if (lines.some(({ text }) => isYamlSyntax(text)))
     return resolveInventory(inventory, readYamlInventory(rawLines.join('\n'), inventory))
   if (!lines.some(({ text }) => isIniSyntax(text))) return parseList(lines)
@@ -59,13 +66,15 @@ function parseList(lines: readonly InputLine[]): ParsedHosts {
 
 function parseLine(content: string): readonly (ParsedHost | string)[] {
   if (/^ssh\s/.test(content)) return [parseAddress(content)]
-  return content
+  const entries = content
     .split(/[,;]/)
     .map((each) => each.trim().replace(/^(["'])(.*)\1$/, '$2'))
     .filter((each) => each !== '')
-    .map((each) =>
-      /\s/.test(each) ? 'Enter one server per line, or separate them with commas.' : parseAddress(each),
-    )
+  if (entries.some(isIpLike) && !entries.every((each) => isIpLike(each) || /[@.:]/.test(each)))
+    return ['This line mixes names and IP addresses. Enter each server once, on its own line.']
+  return entries.map((each) =>
+    /\s/.test(each) ? 'Enter one server per line, or separate them with commas.' : parseAddress(each),
+  )
 }
 
 function resolveInventory(inventory: Inventory, syntaxErrors: readonly InputProblem[]): ParsedHosts {

@@ -99,7 +99,7 @@ export function MachinesPage() {
             >
               <Textarea
                 label={machines.length === 0 ? 'Addresses' : 'More addresses'}
-                description="One per line: a hostname, IP address, user@host:port or full ssh command. You can also paste an Ansible inventory. Press Ctrl+Enter to continue."
+                description="One per line: a hostname, IP address, user@host:port or full ssh command. You can also paste a table or an Ansible inventory. Press Ctrl+Enter to continue."
                 placeholder={'10.40.0.11\n10.40.0.12\ndeploy@fra-3:2222'}
                 value={hostInput}
                 rows={Math.min(16, Math.max(4, hostInput.split('\n').length + 1))}
