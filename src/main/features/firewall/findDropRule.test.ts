@@ -69,6 +69,18 @@ describe('findDropRule', () => {
     expect(findRule(() => nft(policy), { ...lost, direction: 'out' })).toBeNull()
   })
 
+  it.each([
+    ['filter', { ufw: 'Status: active' }],
+    ['mangle', { ufw: 'Status: active' }],
+    ['filter', { firewalld: 'public\n1.3.3' }],
+  ])('does not attribute a plain rule in the %s table to %j', (table, frontend) => {
+    const rules = (packets: number) => ({
+      ...frontend,
+      iptables: `*${table}\n[${packets}:99] -A INPUT -s 10.0.0.15/32 -p udp --dport 4789 -j DROP\nCOMMIT`,
+    })
+    expect(findRule(rules)?.place).toEqual({ tool: 'iptables', table, chain: 'INPUT' })
+  })
+
   it('attributes rules to ufw or firewalld if they manage them', () => {
     const ufw = (packets: number) => ({
       ufw: 'Status: active',
