@@ -30,6 +30,14 @@ export function describePlan(
   const externalFiles = definition.stacks.filter(
     ({ revisions }) => revisions.length === 0 || revisions.at(-1)?.revision.git !== undefined,
   )
+  const gaps = definition.gaps.filter(({ kind, severity }) => severity === 'missing' && kind !== 'secret')
+  // A gap names either one item or all volumes of a node.
+  const olderData = data.restores.flatMap(({ backup: { name, node, createdAt } }) =>
+    createdAt < definition.createdAt &&
+    gaps.some((gap) => gap.kind === 'data' && [name, `volumes of ${node}`].includes(gap.name))
+      ? `${name} will be restored from an earlier backup, of ${formatTime(createdAt)}.`
+      : [],
+  )
   const pathCount = new Set(data.restores.map(({ volume }) => volume).filter(isHostPath)).size
   const volumes = pluralize(data.restores.filter(({ volume }) => !isHostPath(volume)).length, 'volume')
   const restored =
@@ -54,9 +62,8 @@ export function describePlan(
         existing.map(({ Name }) => Name),
         'To overwrite a service’s data with a backup, use the Backups page.',
       ),
-      ...definition.gaps
-        .filter(({ kind, severity }) => severity === 'missing' && kind !== 'secret')
-        .map(({ message }) => consequence('warn', message)),
+      ...gaps.map(({ message }) => consequence('warn', `During this backup: ${message}`)),
+      ...[...new Set(olderData)].map((text) => consequence('warn', text)),
       ...describeRestores(data.restores, tools),
       ...data.notes,
       ...plan.paths.notes,

@@ -229,7 +229,12 @@ function createSteps(
   const { definition, live, services, objects, data, secrets } = plan
   const isolate = isolateFailures(failed)
   const specs = new Map(services.map(({ name, spec }) => [name, spec]))
-  const images = new Map<string, string>()
+  // Starts with the tags' current images that replace lost digests. The steps add the built images.
+  const images = new Map(
+    services.flatMap(({ saved, spec }) =>
+      imageOf(saved) === imageOf(spec) ? [] : [[imageOf(saved), imageOf(spec)] as const],
+    ),
+  )
   const createStep = createServiceSteps({ definition, restores: data.restores, images }, specs, tools)
   const read = createBatchReader()
   const checkStep = (spec: RawSpec, isBlocking: boolean): Step => {

@@ -16,6 +16,7 @@ import {
   volume,
   type ServiceOptions,
 } from '../../../testing/engine/memorySwarm.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { Secrets } from '../../core/store/secrets.ts'
 import * as apps from '../apps/index.ts'
@@ -23,6 +24,7 @@ import * as backupsFeature from '../backups/index.ts'
 import * as stacksFeature from '../stacks/index.ts'
 import { constraintsOf } from '../storage/index.ts'
 import { rebuildActions } from './actions.ts'
+import * as missingDigests from './missingDigests.ts'
 import { createRebuildJournal, type RebuildJournal } from './rebuildJournal.ts'
 import * as stackFiles from './restoreStacksAndRules.ts'
 
@@ -292,6 +294,27 @@ describe('the restore of a cluster', () => {
   it('shows the risks in its preview', async () => {
     backups = []
     expect((await rebuildActions['cluster.rebuild'].preview(...prepare({ scope }))).dataRisks).toHaveLength(1)
+  })
+
+  it('dates a gap and the older data that it leaves', async () => {
+    const message = 'node2 is down, so its volumes cannot be read.'
+    definition.gaps = [
+      { kind: 'data', name: `volumes of ${backups[0]?.node}`, severity: 'missing', message, hint: '' },
+    ]
+    const { consequences } = await rebuildActions['cluster.rebuild'].preview(...prepare({ scope }))
+    expect(consequences.filter(({ tone }) => tone === 'warn').map(({ text }) => text)).toEqual([
+      `During this backup: ${message}`,
+      'data will be restored from an earlier backup, of 2026-01-01 03:00 UTC.',
+    ])
+  })
+
+  it('records the current image in the revisions if it replaces a lost digest', async () => {
+    const restoreRevisions = vi.spyOn(stackFiles, 'restoreRevisions').mockResolvedValue()
+    const apply = (spec: RawSpec) => apps.withContainer(spec, { Image: 'web:1@sha256:new' })
+    vi.spyOn(missingDigests, 'checkDigests').mockResolvedValue({ services: [], notes: [], apply })
+    Object.assign(definition, { stacks: [{ name: 'lost', revisions: [{ revision: {} }] }] })
+    await run()
+    expect([...(restoreRevisions.mock.lastCall?.[1].images.values() ?? [])]).toEqual(['web:1@sha256:new'])
   })
 
   it('reads the shared history, then restores and publishes only the files of stacks that do not run', async () => {

@@ -51,7 +51,7 @@ export const restoreImageStep = (
   },
 })
 
-/** The new reference of each built image that was restored, by its reference in the backup. */
+/** The new reference of each image that was restored or replaced, by its reference in the backup. */
 export type RestoredImages = ReadonlyMap<string, string>
 
 export function withRestoredImage(spec: RawSpec, restored: RestoredImages): RawSpec {
