@@ -31,7 +31,7 @@ test('Overview, the bell and the cluster list count the same problems, before an
 
   // The network test finds a second problem.
   await demo.goTo('nodes/network-test')
-  await expect(demo.main).toContainText('Broken for')
+  await expect(demo.main).toContainText(/Broken (for \d|just now)/)
   await expectOneCount({ isMuted: false })
 
   await bell.click()

@@ -138,6 +138,12 @@ describe('scheduled network tests', () => {
     expect(listCauses()).toEqual([])
   })
 
+  it('are not merged in the history after the swarm has grown', () => {
+    store.addTest('c1', testOf([]))
+    store.addTest('c1', { ...testOf([]), ways: { manage: 'oo' } })
+    expect(store.earlier('c1').map(({ tests }) => tests)).toEqual([1, 1])
+  })
+
   it('are merged in the history if consecutive results are equal', () => {
     store.addTest('c1', testOf([]))
     store.addTest('c1', testOf([broken('n1', 'n2', 1)]))

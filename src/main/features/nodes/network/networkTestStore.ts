@@ -111,7 +111,7 @@ export function createNetworkTestStore(database: DatabaseSync): NetworkTestStore
       }))
       const { tried: directions } = countDirections(test)
       const [last] = listRuns(connectionId, 1)
-      const isSame = last !== undefined && isDeepStrictEqual(last.run.broken, broken)
+      const isSame = last?.run.directions === directions && isDeepStrictEqual(last.run.broken, broken)
       const run: NetworkRun = {
         since: isSame ? last.run.since : test.at,
         until: test.at,

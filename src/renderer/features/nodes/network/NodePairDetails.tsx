@@ -102,7 +102,7 @@ function BrokenRouteDetails({
     <section className={classes.broken} aria-label={formatTraffic(route.label)}>
       <p>{route.reason}</p>
       <p className={typography.note}>
-        Broken for <RelativeTime at={route.since} />
+        Broken <RelativeTime at={route.since} prefix="for" />
         {route.tests === 1 && '. Swarmdeck will test again in a few seconds to confirm this.'}
       </p>
       {route.rule !== '' && (
