@@ -13,6 +13,6 @@ export const mayIndicateRestart = ({ code }: { readonly code: ErrorCode }): bool
   RESTART_ERROR_CODES.has(code)
 
 export const restartingError = (name = 'the manager'): AppError =>
-  new AppError('docker.notRunning', `Docker on ${name} is restarting.`, {
-    hint: 'Wait a moment for it to start.',
+  new AppError('docker.notRunning', `Docker on ${name} is restarting, or is no longer a manager.`, {
+    hint: 'Wait a moment. Swarmdeck keeps checking.',
   })

@@ -6,7 +6,6 @@ const states: Readonly<Partial<Record<ErrorCode, string>>> = {
   'swarm.stateDamaged': 'has a damaged Raft state',
   'swarm.none': 'is not in this swarm',
   'swarm.notManager': 'is not a manager',
-  'docker.notRunning': 'is restarting',
   'swarm.noQuorum': 'cannot reach the other managers',
 }
 
