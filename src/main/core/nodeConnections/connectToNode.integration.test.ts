@@ -30,6 +30,28 @@ it('reports a refused login instead of a missing key file that was tried after i
 })
 
 it.each([
+  ['A', 'direct'],
+  ['B', 'throughManager'],
+])('reports a changed host key for the first route that saw it: %s', async (secondKey, expected) => {
+  const candidates = (['direct', 'throughManager'] as const).map((way, index) => ({
+    way,
+    endpoint: endpoint.parse({ kind: 'ssh', host: 'node.invalid', user: 'ops', port: 22 + index }),
+    secrets: { hops: [] },
+  }))
+  const deps = {
+    open: ({ way }: { readonly way: string }) => {
+      const details = { fingerprint: way === 'direct' ? 'A' : secondKey }
+      return fakeHost({ engine: new AppError('ssh.hostKeyChanged', way, { details }) })
+    },
+    release: async () => {},
+    isVerified: () => false,
+    onStep: () => {},
+    hasPrompted: () => false,
+  }
+  await expect(connectToNode('n2', candidates, deps, never)).rejects.toThrow(expected)
+})
+
+it.each([
   [new AppError('docker.permission', 'No.', { details: { isSudoRefused: true } }), 1],
   [new AppError('nodeLink.otherMachine', 'No.'), 2],
 ])('lets a parallel route look for Docker unless sudo has refused: %#', async (failure, attempts) => {

@@ -183,11 +183,16 @@ function summarizeFailures(failures: readonly Failure[]): AppError {
     code: error.code,
     message: error.message,
   }))
-  const { code, message, hint, fixes, details } = mostInformative.error
+  // If two routes see the same changed key, they lead to one server, so advice about jump hosts would mislead.
+  const { code: lastCode, details: lastDetails } = mostInformative.error
+  const hasSameKey = ({ error }: Failure): boolean =>
+    error.code === lastCode && error.details?.['fingerprint'] === lastDetails?.['fingerprint']
+  const { error: cause } = (lastCode === 'ssh.hostKeyChanged' && failures.find(hasSameKey)) || mostInformative
+  const { code, message, hint, fixes, details } = cause
   return new AppError(code, message, {
     hint,
     fixes,
     details: { ...details, tried },
-    cause: mostInformative.error,
+    cause,
   })
 }
