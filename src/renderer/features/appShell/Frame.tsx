@@ -1,9 +1,10 @@
 // The layout around every page: cluster rail, header, sidebar, terminals, operations tray and command palette.
-import { memo, useEffect, useRef, type ReactNode } from 'react'
-import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
+import { memo, useEffect, useRef, useState, type ReactNode } from 'react'
+import { Navigate, NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { ActionFixes } from '../actions/ActionFixes.tsx'
 import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
@@ -84,7 +85,10 @@ function PlainFrame() {
 
 function ClusterFrame({ connectionId }: { readonly connectionId: string }) {
   const store = useLiveCluster(connectionId)
-  if (store === null) return <PlainFrame />
+  // The cluster can be removed while its page is open, for example by undoing its setup.
+  const [wasOpen, setWasOpen] = useState(false)
+  if (store !== null && !wasOpen) setWasOpen(true)
+  if (store === null) return wasOpen ? <Navigate to={address.welcome} replace /> : <PlainFrame />
   return (
     <ClusterContext value={store}>
       <ClusterHeader />
