@@ -93,6 +93,7 @@ describe('a viewer', () => {
         "connections.testWithProgress",
         "connections.found",
         "connections.configuredUsers",
+        "connections.jumpHosts",
         "connections.keyFiles",
         "files.list",
         "files.read",

@@ -34,14 +34,14 @@ it('gives each method these rules', () => {
   expect(groups.sort().join('\n')).toMatchInlineSnapshot(`
     "admin, all of the clusters:
       connections.add connections.update connections.remove connections.testWithProgress
-      connections.trustHostKey connections.found connections.configuredUsers connections.keyFiles
-      connections.openDemo nodes.setLink nodes.setLogin nodes.clearLink automation.localReason
-      automation.followMove backups.saveDestination backups.removeDestination rebuild.propose
-      setup.create setup.get setup.change setup.remove setup.watch setup.check setup.stopChecking
-      setup.provideSecret setup.run setup.undo setup.unlockKey alwaysOn.get alwaysOn.attach
-      alwaysOn.detach alwaysOn.planForget alwaysOn.forget alwaysOn.servers alwaysOn.planInstall
-      alwaysOn.install alwaysOn.update alwaysOn.uninstall alwaysOn.progress alwaysOn.stop
-      alwaysOn.open alwaysOn.plan alwaysOn.urlDigests alwaysOn.takeRule alwaysOn.newestRevisions
+      connections.trustHostKey connections.found connections.configuredUsers connections.jumpHosts
+      connections.keyFiles connections.openDemo nodes.setLink nodes.setLogin nodes.clearLink
+      automation.localReason automation.followMove backups.saveDestination backups.removeDestination
+      rebuild.propose setup.create setup.get setup.change setup.remove setup.watch setup.check
+      setup.stopChecking setup.provideSecret setup.run setup.undo setup.unlockKey alwaysOn.get
+      alwaysOn.attach alwaysOn.detach alwaysOn.planForget alwaysOn.forget alwaysOn.servers
+      alwaysOn.planInstall alwaysOn.install alwaysOn.update alwaysOn.uninstall alwaysOn.progress
+      alwaysOn.stop alwaysOn.open alwaysOn.plan alwaysOn.urlDigests alwaysOn.takeRule alwaysOn.newestRevisions
       alwaysOn.takeRevisions alwaysOn.appLocalReason alwaysOn.takeBuildSecrets alwaysOn.takeRegistryLogin
       heartbeat.get heartbeat.set heartbeat.remove heartbeat.test
     admin:

@@ -11,6 +11,7 @@ import {
   endpoint,
   discoveredEndpoint,
   rejectMultilineSudoPassword,
+  sshHop,
   SUDO_HOP,
 } from '../model/connection.ts'
 import { command, query, stream, type Needs } from './defineMethod.ts'
@@ -117,6 +118,8 @@ export const connectionsContract = {
     z.record(z.string(), z.string()),
     admin,
   ),
+  /** The jump hosts of a saved connection, including those from ~/.ssh/config. */
+  jumpHosts: query(byId, z.array(sshHop), admin),
   /** The paths of the keys in ~/.ssh, as suggestions for the key file field. */
   keyFiles: query(z.void(), z.array(z.string()), admin),
   /** Adds the demo swarm if necessary, and connects to it. */

@@ -94,6 +94,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       trustHostKey: 'adminOnly',
       found: 'adminOnly',
       configuredUsers: 'adminOnly',
+      jumpHosts: 'adminOnly',
       keyFiles: 'adminOnly',
       openDemo: 'adminOnly',
       watch: [undefined],

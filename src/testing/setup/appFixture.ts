@@ -9,7 +9,7 @@ import { actionRegistry } from '../actions/runAction.ts'
 import { toolsWith } from '../actions/actionDepsFixture.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { fakeNodeConnections } from '../docker/fakeNodeConnections.ts'
-import { resolveSshRoute } from '../../main/core/ssh/sshRoute.ts'
+import { resolveJumpHosts } from '../../main/core/ssh/sshRoute.ts'
 import { Clusters } from '../../main/core/state/clusters.ts'
 import { FakeMachines } from '../engine/fakeMachines.ts'
 import type { FakeNode } from '../engine/fakeSwarmJoinApi.ts'
@@ -183,7 +183,7 @@ async function openFakeApp(
     run: (connectionId, action, by) => operations.run(connectionId, action, by),
     log: () => {},
     openHost: (endpoint) => machines.host(endpoint.kind === 'ssh' ? endpoint.host : 'm1', alive),
-    resolveRoute: (endpoint) => resolveSshRoute(endpoint, localDeps(folder)),
+    resolveJumpHosts: (endpoint) => resolveJumpHosts(endpoint, localDeps(folder)),
     probes:
       options.probes ??
       fakeProbes(async (id) => {

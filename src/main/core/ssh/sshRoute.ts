@@ -64,6 +64,15 @@ export async function resolveSshRoute(endpoint: SshEndpoint, deps: RouteDeps): P
   }))
 }
 
+/**
+ * Returns the jump hosts for another server beside this one. The SSH config may name them only for this server.
+ * For a saved jump host, it applies again anyway.
+ */
+export async function resolveJumpHosts(endpoint: SshEndpoint, deps: RouteDeps): Promise<SshEndpoint['jump']> {
+  if (endpoint.jump.length > 0) return endpoint.jump
+  return (await resolveSshRoute(endpoint, deps)).slice(0, -1).map(({ hop }) => hop)
+}
+
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 12)
 
 async function resolveHop(hop: SshHop, index: number, deps: RouteDeps): Promise<RouteHop> {

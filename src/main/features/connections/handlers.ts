@@ -12,6 +12,7 @@ import { getStateForCaller } from '../../core/state/scopedState.ts'
 import { configuredUsers } from '../../core/ssh/sshConfig.ts'
 import { discoverEndpoints } from '../../core/docker/connection/discoverEndpoints.ts'
 import { trustHostKey } from '../../core/ssh/hostKeys.ts'
+import { resolveJumpHosts } from '../../core/ssh/sshRoute.ts'
 import { listKeyFiles } from '../../core/ssh/keyFiles.ts'
 import type { TransportDeps } from '../../core/dockerEndpoints/transportDeps.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
@@ -124,6 +125,10 @@ export function connectionsHandlers({
     },
     found: () => discoverEndpoints(transportDeps, (endpoint) => clusters.savedAs(endpoint)),
     configuredUsers: ({ hosts }) => configuredUsers(hosts, transportDeps),
+    jumpHosts: async ({ id }) => {
+      const { endpoint } = clusters.connection(id)
+      return endpoint.kind === 'ssh' ? resolveJumpHosts(endpoint, transportDeps) : []
+    },
     keyFiles: () => listKeyFiles(transportDeps),
     openDemo: async (size, { caller }) => {
       const existingIds = new Set(clusters.all().map(({ id }) => id))

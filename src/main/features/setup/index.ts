@@ -2,7 +2,7 @@
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
-import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
+import { resolveJumpHosts } from '../../core/ssh/sshRoute.ts'
 import { setupHandlers } from './handlers.ts'
 import { createProbes } from './probe/createProbes.ts'
 import type { SetupDeps } from './setupDeps.ts'
@@ -32,7 +32,7 @@ export function createSetupFeature(
     identifyNode,
     log: deps.log,
     openHost,
-    resolveRoute: (endpoint) => resolveSshRoute(endpoint, transportDeps),
+    resolveJumpHosts: (endpoint) => resolveJumpHosts(endpoint, transportDeps),
     probes: createProbes({ now: Date.now }),
     clusters,
     nodeConnections,

@@ -7,7 +7,6 @@ import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
-import type { RouteHop } from '../../core/ssh/sshRoute.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Secrets } from '../../core/store/secrets.ts'
 import type { Probes } from './probe/probes.ts'
@@ -18,8 +17,8 @@ export interface SetupDeps {
   readonly secrets: Secrets
   readonly log: Log
   readonly openHost: OpenHost
-  /** Returns all hops to a server, including those from the SSH config. */
-  readonly resolveRoute?: (endpoint: SshEndpoint) => Promise<readonly RouteHop[]>
+  /** Returns a server's jump hosts, including those from the SSH config. */
+  readonly resolveJumpHosts?: (endpoint: SshEndpoint) => Promise<SshEndpoint['jump']>
   readonly probes: Probes
   readonly clusters: Pick<
     Clusters,

@@ -82,9 +82,7 @@ export class SetupManager {
   async #withSshAccountOf({ id, endpoint }: Connection, document: SetupDocument): Promise<SetupDocument> {
     if (endpoint.kind !== 'ssh') return document
     const { user, port, auth } = endpoint
-    // The SSH config may name jump hosts only for this server. For a saved jump host, it applies again anyway.
-    const route = endpoint.jump.length === 0 ? await this.#deps.resolveRoute?.(endpoint) : undefined
-    const jump = route?.slice(0, -1).map(({ hop }) => hop) ?? endpoint.jump
+    const jump = (await this.#deps.resolveJumpHosts?.(endpoint)) ?? endpoint.jump
     const choices = { ...document.choices, shared: { user, port, auth, jump } }
     const { secrets } = this.#deps
     await secrets.saveAll(owners.setup(document.id, null), secrets.forEndpoint(id, endpoint))

@@ -4,6 +4,7 @@ import { Link } from 'react-router'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm/swarm.ts'
 import { address } from '../../../api/pageUrls.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnections } from '../../../api/clusterHooks.ts'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { useConnectionDialogs } from '../../connections/connectionDialogsContext.ts'
@@ -53,18 +54,20 @@ export function ConnectToManagerButton({
   readonly manager: Pick<ManagerDiagnosis, 'name' | 'address'>
 }) {
   const dialogs = useConnectionDialogs()
+  const client = useClient()
   const { list } = useConnections()
   const others = (list ?? []).map((each) => each.connection).filter((each) => each.id !== connection.id)
   const saved = findSavedConnection(others, manager.address)
   const name = manager.name === '' ? manager.address : manager.name
   const isSelf = findSavedConnection([connection], manager.address) !== null
+  const openForm = async () => {
+    // The form also works without the SSH config's jump hosts, which only admins may read.
+    const jump = await client.connections.jumpHosts({ id: connection.id }).catch(() => [])
+    dialogs.edit(connection, suggestManagerConnection(connection, manager, jump))
+  }
   if (connection.demo || isSelf) return <span />
   return saved === null ? (
-    <Button
-      size="xs"
-      variant="default"
-      onClick={() => dialogs.edit(connection, suggestManagerConnection(connection, manager))}
-    >
+    <Button size="xs" variant="default" onClick={() => void openForm()}>
       Connect to {name}…
     </Button>
   ) : (

@@ -31,6 +31,7 @@ const saved = connection({
   },
 })
 const answers = {
+  'connections.jumpHosts': () => [{ host: 'edge', port: 22, user: 'gate', auth: { kind: 'auto' } }],
   'swarm.knownManagers': () =>
     [1, 2].map((number) => ({ nodeId: `n${number}`, name: `node${number}`, address: `10.20.0.1${number}` })),
 }
@@ -43,7 +44,9 @@ it('lists the other managers if the first connection attempt fails', async () =>
     snapshot: { connection: saved, link: down, synced: false, live: false },
   })
   await userEvent.click(await screen.findByRole('button', { name: 'Connect to node2…' }))
-  expect(await screen.findByRole('textbox', { name: 'Host' })).toHaveValue('10.20.0.12')
+  const [host, jumpHost] = await screen.findAllByRole('textbox', { name: 'Host' })
+  expect(host).toHaveValue('10.20.0.12')
+  expect(jumpHost).toHaveValue('edge')
   expect(screen.queryByRole('button', { name: 'Connect to node1…', hidden: true })).toBeNull()
 })
 

@@ -27,6 +27,7 @@ const sshEndpoint = (host: string): SshEndpoint => ({
 const token = 'SWMTKN-1-3p9k5whole-x7q2secret'
 const key = 'SWMKEY-1-abcdefghijklmnopqrstuvwxyz'
 const answers: FakeHandlers = {
+  'connections.jumpHosts': () => [],
   'actions.preview': ({ action }: { action: { kind: string } }) =>
     action.kind === 'swarm.init'
       ? preview({ title: 'Create a swarm?', confirm: 'Create swarm' })
