@@ -65,7 +65,12 @@ export function MachineStatusPanel({ machine, keys, prompts, isShown, steps, onS
         {steps.length === 0 && hasJoined && <StatusLabel status="ok">In the swarm</StatusLabel>}
         {onSkip !== undefined && (
           <div className={classes.line}>
-            <Button size="xs" variant="default" onClick={onSkip}>
+            <Button
+              size="xs"
+              variant="default"
+              disabled={setup.notReady?.details?.['isChecking'] === true}
+              onClick={onSkip}
+            >
               Skip {name}
             </Button>
             <span className={typography.note}>Continues the setup without this server.</span>
