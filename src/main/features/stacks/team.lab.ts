@@ -136,9 +136,10 @@ describe.skipIf(!hasLab)('a team on one swarm', () => {
     labInput(file, 'exec', 'node1', 'docker', 'stack', 'deploy', '--prune', '-c', '-', 'team')
     expect(await ada.redeploy()).toContain('drift team_web')
     dockerOn(1, 'stack', 'rm', 'team')
+    // A log is not shared, and neither is the old revision that a rollback restored.
     const expected = (await ada.revisions())
       .slice(0, 5)
-      .map((revision) => ({ ...revision, who: revision.author }))
+      .map(({ hasLog: _log, rollbackTo: _restored, ...revision }) => ({ ...revision, who: revision.author }))
     expect(await (await install('cy')).revisions()).toMatchObject(expected)
   })
 })
