@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { meetsConstraints } from '../swarm/constraintMatch.ts'
 import { databaseEngine, engines, databaseUser, type DatabaseEngine } from './databaseEngines.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
-import { byVersion } from '../swarm/secretAndConfigVersions.ts'
+import { byVersion, versionOf } from '../swarm/secretAndConfigVersions.ts'
 import type { SwarmNode } from '../model/swarm/node.ts'
 import type { Service } from '../model/swarm/service.ts'
 
@@ -86,6 +86,9 @@ export function withRetainedLabel(labels: Labels, database: RetainedDatabase | n
 export const defaultDatabaseName = (app: string, engine: DatabaseEngine): string =>
   `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
 export const passwordSecretName = (database: string): string => `${database}-password`
+/** A rotation gives the secret a version. */
+export const isPasswordOf = (database: string, secret: string): boolean =>
+  versionOf(secret).base === passwordSecretName(database)
 export const passwordFile = (database: string): string => `/run/secrets/${passwordSecretName(database)}`
 
 export interface AppDatabase extends DatabaseRecord {

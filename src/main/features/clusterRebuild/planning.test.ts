@@ -84,36 +84,39 @@ test('a failure skips the later steps of that service only', async () => {
   expect([await run('db', fail), await run('db'), await run('web')]).toEqual(['failed', 'skipped', 'done'])
 })
 
-test('reads a database password that is missing from the backup from its app, or else asks the user', async () => {
-  const ContainerSpec = {
-    Image: 'postgres:17',
-    Env: ['POSTGRES_PASSWORD_FILE=/run/secrets/pw'],
-    Secrets: [{ SecretName: 'db-password', File: { Name: 'pw' } }],
-  }
-  const labels = databaseLabel({
-    engine: 'postgres',
-    app: 'web',
-    prefix: 'DB',
-    passwordAs: 'variable',
-    others: [],
-  })
-  const db = spec('db', { ContainerSpec }, labels)
-  const resolve = (...specs: RawSpec[]) =>
-    resolveSecrets({
-      specs,
-      secrets: [{ id: 'old', name: 'db-password', stack: null, spec: {}, value: null }],
-      live: { secrets: [], services: [] },
-      entered: { 'db-password': 'new\n' },
-      journaled: {},
+test.each(['db-password', 'db-password_v2'])(
+  'reads the missing secret %s from the database’s app, or else asks the user',
+  async (name) => {
+    const ContainerSpec = {
+      Image: 'postgres:17',
+      Env: ['POSTGRES_PASSWORD_FILE=/run/secrets/pw'],
+      Secrets: [{ SecretName: name, File: { Name: 'pw' } }],
+    }
+    const labels = databaseLabel({
+      engine: 'postgres',
+      app: 'web',
+      prefix: 'DB',
+      passwordAs: 'variable',
+      others: [],
     })
-  const withApp = await resolve(
-    db,
-    spec('web', { ContainerSpec: { Env: ['DB_HOST=db', 'DB_PASSWORD=old'] } }),
-  )
-  expect([withApp.missing, withApp.values.get('db-password')]).toEqual([[], btoa('old')])
-  const alone = await resolve(db)
-  expect(alone.missing).toEqual([{ name: 'db-password', services: ['db'], isDatabasePassword: true }])
-  expect(alone.findChangedCredentials(db)).toEqual([
-    { file: '/run/secrets/pw', user: 'postgres', password: 'new' },
-  ])
-})
+    const db = spec('db', { ContainerSpec }, labels)
+    const resolve = (...specs: RawSpec[]) =>
+      resolveSecrets({
+        specs,
+        secrets: [{ id: 'old', name, stack: null, spec: {}, value: null }],
+        live: { secrets: [], services: [] },
+        entered: { [name]: 'new\n' },
+        journaled: {},
+      })
+    const withApp = await resolve(
+      db,
+      spec('web', { ContainerSpec: { Env: ['DB_HOST=db', 'DB_PASSWORD=old'] } }),
+    )
+    expect([withApp.missing, withApp.values.get(name)]).toEqual([[], btoa('old')])
+    const alone = await resolve(db)
+    expect(alone.missing).toEqual([{ name, services: ['db'], isDatabasePassword: true }])
+    expect(alone.findChangedCredentials(db)).toEqual([
+      { file: '/run/secrets/pw', user: 'postgres', password: 'new' },
+    ])
+  },
+)

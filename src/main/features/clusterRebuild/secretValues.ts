@@ -2,7 +2,7 @@
 // match those values.
 import { registryStack } from '../../../shared/apps/swarmRegistry.ts'
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
-import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
+import { isPasswordOf, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import type { SavedSecret } from '../../../shared/state/clusterDefinition.ts'
 import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { decodeSecret, findAccounts } from '../../core/containers/databaseAccounts.ts'
@@ -103,9 +103,12 @@ async function deriveValues(
   for (const spec of specs) {
     const record = readDatabaseRecord(labelsOf(spec))
     const app = specs.find(({ Name }) => Name === record?.app)
-    if (record === null || app === undefined || !isUnsaved(passwordSecretName(spec.Name))) continue
+    const secret = secrets.find(
+      ({ name }) => isPasswordOf(spec.Name, name) && usedObjects(spec).secrets.includes(name),
+    )?.name
+    if (record === null || app === undefined || secret === undefined || !isUnsaved(secret)) continue
     const { [`${record.prefix}_HOST`]: host, [`${record.prefix}_PASSWORD`]: password } = variablesOf(app)
-    if (host === spec.Name && password !== undefined) derived.set(passwordSecretName(spec.Name), password)
+    if (host === spec.Name && password !== undefined) derived.set(secret, password)
   }
   // The registry's password and its hash must be generated together.
   const names = [`${registryStack}_password`, `${registryStack}_htpasswd`]

@@ -4,12 +4,12 @@ import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import {
   connectionVariables,
   passwordFile,
+  isPasswordOf,
   passwordSecretName,
   variableNames,
   type DatabaseRecord,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
@@ -35,10 +35,6 @@ import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { updateAndWait } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
-
-/** A rotation gives the secret a version. */
-const isPasswordOf = (database: string, secret: { readonly name: string }): boolean =>
-  versionOf(secret.name).base === passwordSecretName(database)
 
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
@@ -71,7 +67,7 @@ export function withoutAccess(
   const databaseVariables = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
-  const others = secrets.filter((each) => !isPasswordOf(name, each))
+  const others = secrets.filter((each) => !isPasswordOf(name, each.name))
   let next = network === null ? spec : detachNetwork(spec, network)
   if (databaseVariables.length > 0)
     next = withEnv(next, Object.fromEntries(env.filter(([key]) => !databaseVariables.includes(key))))
@@ -104,7 +100,7 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const network = await networkIdOf(engine, name, signal)
     const isFile = record.passwordAs === 'file'
     const mounted = isFile ? secretsOf((await readService(engine, name, signal)).Spec) : []
-    const secret = mounted.find((each) => isPasswordOf(name, each))
+    const secret = mounted.find((each) => isPasswordOf(name, each.name))
     if (isFile && secret === undefined)
       throw new AppError(
         'engine.notFound',

@@ -12,6 +12,7 @@ import {
   previewsOf,
 } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
+import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { getDatabaseResources } from '../../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PreviewMark } from '../../../../shared/model/apps/appPreview.ts'
@@ -85,7 +86,7 @@ async function resolveOrigin(
 }
 
 /** Adds the variables, secrets and networks of the attached databases, so that a rebuilt preview keeps them. */
-const withDatabases = (
+export const withDatabases = (
   base: Environment,
   current: Environment,
   databaseResources: ReturnType<typeof getDatabaseResources>,
@@ -97,7 +98,10 @@ const withDatabases = (
       Object.entries(current.env).filter(([name]) => databaseResources.variables.includes(name)),
     ),
   },
-  secrets: [...base.secrets, ...current.secrets.filter((name) => databaseResources.secrets.includes(name))],
+  secrets: [
+    ...base.secrets,
+    ...current.secrets.filter((name) => databaseResources.secrets.includes(versionOf(name).base)),
+  ],
   networks: [
     ...base.networks,
     ...current.networks.filter((name) => databaseResources.networks.includes(name)),
