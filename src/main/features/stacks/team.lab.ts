@@ -114,7 +114,7 @@ describe.skipIf(!hasLab)('a team on one swarm', () => {
 
   it('runs simultaneous deploys in turn', async () => {
     const results = await Promise.all(['one', 'two'].map((mode) => startPipeline(mode).result))
-    expect(results).toMatchObject([{ code: 0 }, { code: 0 }])
+    for (const { code, output } of results) expect(code, output).toBe(0)
     const waited = ['one', 'two'].filter((_, index) => results[index]?.output.includes('Waiting for GitLab'))
     expect(readEnvironments()).toEqual(both(waited.join()))
   })
