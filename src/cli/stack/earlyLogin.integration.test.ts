@@ -10,11 +10,12 @@ import { createProjectFolder } from '../../testing/stacks/projectFolder.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
-/** The app opens its core only after the connection has succeeded or failed, as on a slow computer. */
-async function setUp({ acceptsKey }: { acceptsKey: boolean }) {
+/** The app opens its core only after the connection has succeeded, failed or stalled, and finds that `loadMs` have passed. */
+async function setUp({ acceptsKey = true, loadMs = 0, isStalled = false }) {
   const server = await startSshServer({
     engine: (await startBuildingEngine()).socketPath,
     login: (context) => {
+      if (isStalled && server.clients() === 1) return
       if (context.method !== 'publickey') return context.reject(['publickey'])
       if (acceptsKey) context.accept()
       else context.reject(['publickey'])
@@ -22,9 +23,14 @@ async function setUp({ acceptsKey }: { acceptsKey: boolean }) {
   })
   onTestFinished(() => server.close())
   const { openCore } = core
+  const startedAt = performance.now()
   const spy = vi.spyOn(core, 'openCore').mockImplementation(async (deps, observers, base) => {
     const [connection] = base?.earlyConnections.values() ?? []
-    await vi.waitFor(() => expect(connection?.state.state).toMatch(/^(connected|failed)$/), 20_000)
+    const isReady = () =>
+      isStalled ? server.clients() > 0 : /^(connected|failed)$/.test(connection!.state.state)
+    await vi.waitUntil(isReady, 20_000)
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(startedAt + loadMs)
+    queueMicrotask(() => clock.mockRestore())
     return openCore(deps, observers, base)
   })
   onTestFinished(() => spy.mockRestore())
@@ -62,6 +68,23 @@ test('a refused connection is reported, and not repeated', async () => {
   expect((await run('status')).err).toContain('refused the connection')
   expect(connect).toHaveBeenCalledOnce()
 })
+
+test('a login starts again after a slow load, which has used up its timeout', async () => {
+  const { run } = await setUp({ isStalled: true, loadMs: 600_000 })
+  expect(await run('status --timeout 8s')).toMatchObject({
+    out: expect.stringContaining('Swarm on'),
+    err: '',
+  })
+})
+
+test.each([true, false])(
+  'a slow load does not repeat a finished login (accepted: %s)',
+  async (acceptsKey) => {
+    const { server, run } = await setUp({ acceptsKey, loadMs: 600_000 })
+    await run('status')
+    expect(server.clients()).toBe(1)
+  },
+)
 
 test('a mistake in the command is reported instead of the failed login, and leaves no data folder', async () => {
   const { run } = await setUp({ acceptsKey: false })

@@ -36,6 +36,7 @@ export async function openCore(
   observers: ClusterObservers,
   base?: CoreBase,
 ): Promise<Core & { close(): Promise<unknown> }> {
+  await base?.restartIfDelayed()
   const { store, wake, transportDeps, earlyConnections } = base ?? (await openCoreBase(deps))
   const lateNodeConnections = lateBinding<AllNodeConnections>('nodeConnections')
   const clusters = new Clusters(store, transportDeps, lateNodeConnections.get, {

@@ -6,12 +6,16 @@ import { waitAtMost } from '../../shared/util/withTimeout.ts'
 import type { AppDeps } from './deps.ts'
 import { EngineConnection } from './docker/connection/connection.ts'
 import type { TransportDeps } from './dockerEndpoints/transportDeps.ts'
+import { isFailedLogin } from './jobs/retryPolicy.ts'
 import { WakeDetector } from './jobs/wakeDetector.ts'
 import { findSavedFingerprints } from './ssh/savedFingerprints.ts'
 import { getSshPool } from './ssh/sshPool.ts'
 import { openStore, type Store } from './store/store.ts'
 
-const MAX_START_MS = 200
+/** The timeout of `ssh -G`, which loading must not delay. */
+const MAX_START_MS = 5000
+/** Well below the shortest timeout of a login. */
+const MAX_LOAD_MS = 3000
 /** Enough to read a response and to send the next request. */
 const LOGIN_STEP_MS = 8
 
@@ -62,6 +66,17 @@ export async function openCoreBase(deps: AppDeps, select?: (store: Store) => Pro
     earlyConnections.set(id, connection)
     connection.connect()
   }
+  const startedAt = performance.now()
+  /** Loading blocks the login, but not its timeouts. So after a slow load, an unfinished login starts again. */
+  const restartIfDelayed = async (): Promise<void> => {
+    const [connection] = earlyConnections.values()
+    if (connection === undefined || performance.now() - startedAt < MAX_LOAD_MS) return
+    const { state } = connection
+    const isWorking = state.state === 'connecting' && state.waiting === undefined
+    if (!isWorking && (state.state !== 'failed' || isFailedLogin(state.error))) return
+    await connection.disconnect()
+    connection.connect()
+  }
   /** For a process that may end before it has opened the core. */
   const close = async (): Promise<void> => {
     wake.close()
@@ -69,7 +84,7 @@ export async function openCoreBase(deps: AppDeps, select?: (store: Store) => Pro
     getSshPool(transportDeps).close()
     store.close()
   }
-  return { store, wake, transportDeps, earlyConnections, close }
+  return { store, wake, transportDeps, earlyConnections, restartIfDelayed, close }
 }
 
 /** Loading blocks the login's next step, so each part should take less than a round trip to a distant server. */
