@@ -1,5 +1,5 @@
-// The part of the backend that `ps`, `logs`, `exec` and `status` use. Loading all features would double
-// their CPU time. The methods and their handlers are those of `app.ts`.
+// The part of the backend that `ps`, `logs`, `exec` and `status` use, so that they do not load all
+// features. The methods and their handlers are those of `app.ts`.
 import { clusterContract } from '../shared/contract/cluster.ts'
 import { connectionsContract } from '../shared/contract/connections.ts'
 import type { Handlers } from '../shared/contract/index.ts'

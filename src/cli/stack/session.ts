@@ -10,7 +10,7 @@ import { clusterNotFoundError } from './openTarget.ts'
 import type { Options } from './options.ts'
 import type { TargetTerminal, Terminal } from './terminal.ts'
 
-/** What a command that changes nothing in the swarm needs. */
+/** The session of `ps`, `logs`, `exec` and `status`. */
 export interface ReaderSession extends Awaited<ReturnType<typeof startReader>>, SessionContext {}
 
 export interface Session extends Awaited<ReturnType<typeof startApp>>, SessionContext {
