@@ -12,7 +12,7 @@ const TICK_MS = 5
  */
 export async function startRoundTripRelay(target: { host: string; port: number }, quietMs = 50) {
   const sockets = new Set<net.Socket>()
-  /** A null chunk ends the connection. */
+  /** The server's data that has not been delivered yet. Null means that the server closed the connection. */
   const held: Array<readonly [client: net.Socket, chunk: Buffer | null]> = []
   let trips = 0
   let idleTicks = 0

@@ -138,7 +138,7 @@ export class ClusterNodeConnections {
     const { nodeId: saved, endpoint, isConfirmed } = this.#deps.route()
     // The cluster connection shares the manager's SSH login, and keeps checking its identity.
     const isShared = way === 'connection' && nodeId === saved && endpoint.kind === 'ssh' && !own
-    // The window also shows the results of a first test.
+    // The window shows each node's latency and Docker version, so it must connect to the node once.
     const isTested = this.#deps.transportDeps.isOneShot || this.#nodes.get(nodeId)?.state.state === 'ready'
     if (isShared && isConfirmed && isTested && !this.#simulatedNodeIds.has(nodeId))
       return this.#getSavedHost()

@@ -33,7 +33,7 @@ export interface SyncOptions {
   readonly wasManager?: boolean
   /** The number of nodes that the swarm had when it was last read. */
   readonly countKnownNodes?: () => number
-  /** True for a CLI command. It reads the state only on demand and once, so its polls wait for slow nodes. */
+  /** True for a CLI command. Its sync starts on demand, and waits for slow nodes because no later poll follows. */
   readonly isOneShot?: boolean
   /** Grace period in which a "not a manager" error counts as temporary, because Docker may be restarting. */
   readonly restartMs?: number

@@ -254,7 +254,7 @@ export async function startDeploy(
     tools.addAdvice?.({ text: `${message} ${hint}` })
   if (newDomains.length > 0) tools.addAdvice?.({ text: FORWARDED_ADVICE })
   const publishing = tools.stacks.history.publish(tools.connection.id, plan.stack)
-  // Without a new revision, only a time is written. The deploy continues, and the lock's release waits for it.
+  // A repeated deploy only updates a timestamp, so it does not wait for the write. Releasing the lock does.
   const isRepeat = newest !== undefined && version() === newest.id
   if (isRepeat) void publishing.then((warnings) => warnings.forEach((text) => tools.addAdvice?.({ text })))
   const historyWarnings = isRepeat ? [] : await publishing

@@ -283,7 +283,7 @@ export class SwarmHistory implements SharedHistory {
     try {
       const prefixes = [RECORD_PREFIX + key, VALUES_PREFIX + key, LOCK_PREFIX + key, DISABLED_NAME]
       const list = () => listInternalConfigs(engine, prefixes, signal)
-      // This request does not wait for the cluster's first read. That read explains a failure, or outlasts a restart.
+      // Runs together with the cluster's first read. If it fails, it is repeated after that read, which has the better error.
       const early = feed.fresh ? null : list().catch(() => null)
       const swarmId = (await feed.partiallySynced(signal)).info?.swarmId ?? ''
       const configs = (await early) ?? (await list())
