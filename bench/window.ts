@@ -1,16 +1,17 @@
 // Times the desktop app over the slow link: its launch with a saved SSH cluster, and then its main pages. Runs only on Linux.
 // BENCH_BASELINE names another built checkout, which takes turns with this one.
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
-import { createTempFolders, type Folders, saveConnection, stop } from '../e2e/fixtures/browserHost.ts'
+import { type Folders, saveConnection, stop } from '../e2e/fixtures/browserHost.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { updateWindowState } from '../src/main/desktop/windowState.ts'
 import { STACK_LABEL } from '../src/shared/util/dockerLabels.ts'
 import { findLab, setLink } from './helpers/findLab.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 import { type DesktopWindow, driveWindow } from './helpers/remote/desktopWindow.ts'
+import { createLabHome } from './helpers/remote/remoteApp.ts'
 import { NODES, PREFIX, RemoteLab } from './helpers/remote/remoteLab.ts'
 import { paintTime } from './helpers/start/paintTime.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
@@ -113,13 +114,7 @@ function createServices(lab: RemoteLab, from: number, to: number): Promise<void>
 
 /** Creates a home and a data folder whose last cluster is the lab. */
 function createProfile(session: DesktopSession, lab: RemoteLab, jumpNodes: readonly number[]): Folders {
-  const folders = createTempFolders()
-  const path = join(folders.home, '.ssh', 'id_ed25519')
-  copyFileSync(join(lab.folder, 'id_ed25519'), path)
-  const hostKeys = NODES.map(
-    (node) => `${lab.address(node)} ${readFileSync(join(lab.folder, `node${node}`, 'host_key.pub'), 'utf8')}`,
-  )
-  writeFileSync(join(folders.home, '.ssh', 'known_hosts'), hostKeys.join(''))
+  const { folders, key: path } = createLabHome(lab)
   const hop = (node: number) =>
     ({ host: lab.address(node), user: 'root', auth: { kind: 'key', path } }) as const
   const endpoint = { kind: 'ssh' as const, ...hop(1), jump: jumpNodes.map(hop) }

@@ -25,8 +25,8 @@ export interface RemoteApp {
   stop(): Promise<unknown>
 }
 
-/** Runs `work` with a new process and data folder, once Swarmdeck has connected to every node. */
-export async function withApp<T>(lab: RemoteLab, work: (app: RemoteApp) => Promise<T>): Promise<T> {
+/** Creates a home folder with the lab's SSH key and host keys, and an empty data folder. */
+export function createLabHome(lab: RemoteLab) {
   const folders = createTempFolders()
   const key = join(folders.home, '.ssh', 'id_ed25519')
   copyFileSync(join(lab.folder, 'id_ed25519'), key)
@@ -34,6 +34,12 @@ export async function withApp<T>(lab: RemoteLab, work: (app: RemoteApp) => Promi
     (node) => `${lab.address(node)} ${readFileSync(join(lab.folder, `node${node}`, 'host_key.pub'), 'utf8')}`,
   )
   writeFileSync(join(folders.home, '.ssh', 'known_hosts'), hostKeys.join(''))
+  return { folders, key }
+}
+
+/** Runs `work` with a new process and data folder, once Swarmdeck has connected to every node. */
+export async function withApp<T>(lab: RemoteLab, work: (app: RemoteApp) => Promise<T>): Promise<T> {
+  const { folders, key } = createLabHome(lab)
   const host = await startBrowserHost(folders)
   try {
     const client = createClient(
