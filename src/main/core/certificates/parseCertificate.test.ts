@@ -103,3 +103,9 @@ describe(
     })
   },
 )
+
+it('recognizes a DER key whose first bytes are all ASCII', () => {
+  // The start of a P-256 key, followed by two of its random bytes.
+  const start = '0w\x02\x01\x01\x04 AB'
+  expect(getError({ certificate: chain, key: start }).message).toBe('This is a DER file.')
+})

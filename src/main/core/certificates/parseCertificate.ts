@@ -125,7 +125,7 @@ function decodePem(input: Pem, field: Field): string {
       'pkcs12 -nodes -in FILE',
       ' For an old file, add -legacy.',
     )
-  if (start.includes('\uFFFD') && !text.includes('-----BEGIN'))
+  if ((start.includes('\uFFFD') || start.includes('\x02\x01')) && !text.includes('-----BEGIN'))
     throw needsConversion(
       field,
       'This is a DER file.',
