@@ -301,6 +301,7 @@ it('sends reminders at the interval of the rule, unless the alert is muted', { t
     ...before,
     rules: before.rules.map((rule) => ({ ...rule, remindHours: 4 })),
   }))
+  const marked = vi.spyOn(alertStore, 'markNotified')
   setNodesDown('w1')
   for (const after of [0, MINUTE_MS, 2 * MINUTE_MS, 3 * HOUR_MS, 4.1 * HOUR_MS, 5 * HOUR_MS]) {
     alerts.evaluate(startTime + after)
@@ -311,13 +312,19 @@ it('sends reminders at the interval of the rule, unless the alert is muted', { t
     return lines()
   })
   await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] w1 is down\. Unresolved since/)])
+  // A channel gets no further message until its command has exited.
+  await poll(() => marked.mock.calls.some(([, , at]) => Date.parse(at ?? '') > startTime + 4 * HOUR_MS)).toBe(
+    true,
+  )
   alertStore.mute([alertStore.listRecent('a')[0]!.id], UNTIL_RESOLVED)
-  alerts.evaluate(startTime + 9 * HOUR_MS)
-  setNodesDown()
   alerts.evaluate(startTime + 10 * HOUR_MS)
+  setNodesDown()
   alerts.evaluate(startTime + 11 * HOUR_MS)
-  expect(alertStates()).toEqual([['w1 is down', true]])
-  expect(lines()).toHaveLength(2)
+  const resolved = poll(() => {
+    alerts.evaluate(startTime + 12 * HOUR_MS)
+    return lines().slice(2)
+  })
+  await resolved.toEqual([expect.stringContaining('Resolved')])
 })
 
 it('holds back non-critical alerts until quiet hours end', { tags: 'posix' }, async () => {
