@@ -61,7 +61,6 @@ describe('a build', () => {
   it('is not needed if only a test changed', () => {
     const before = fingerprint(folder)
     write('src/main/app.test.ts', 'x')
-    write('src/main/app.lab.ts', 'x')
     expect(fingerprint(folder)).toBe(before)
   })
 })

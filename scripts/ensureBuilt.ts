@@ -109,10 +109,7 @@ export function fingerprint(folder: string): string {
 
 const filesIn = (folder: string, subfolder: string): string[] =>
   readdirSync(join(folder, subfolder), { recursive: true, withFileTypes: true })
-    .filter(
-      (entry) =>
-        entry.isFile() && !isFileManagerFile(entry.name) && !/\.(test\.tsx?|lab\.ts)$/.test(entry.name),
-    )
+    .filter((entry) => entry.isFile() && !isFileManagerFile(entry.name) && !/\.test\.tsx?$/.test(entry.name))
     .map((entry) => relativePosixPath(folder, join(entry.parentPath, entry.name)))
     .sort()
 

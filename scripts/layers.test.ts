@@ -25,7 +25,7 @@ const RELATIVE_IMPORT = /\b(?:from|import|import\s*\()\s*['"`](\.[^'"`]+)/g
 const RAW_DOCKER_REQUEST = /^main\/core\/docker\/(?:engineRequest|readRequests|api\/request)\.ts$/
 
 const isProductCode = (file: string) =>
-  /(?<!\.(?:test|lab|vm))\.(?:tsx?|m[jt]s)$/.test(file) && !file.startsWith('testing/')
+  /(?<!\.test)\.(?:tsx?|m[jt]s)$/.test(file) && !file.startsWith('testing/')
 const getModule = (file: string) =>
   /^(main\/(?:features|core)\/[^/]+|renderer\/features\/[^/]+|shared\/[^/]+)\//.exec(file)?.[1]
 

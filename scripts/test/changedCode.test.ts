@@ -40,10 +40,10 @@ test('selects the unit tests in the folders of the changed files', () => {
   onTestFinished(() => rmSync(root, { recursive: true }))
   for (const folder of ['src/a', 'src/a/nested', 'src/b', 'e2e/shell']) {
     mkdirSync(join(root, folder), { recursive: true })
-    for (const name of ['x.ts', 'x.test.ts', 'y.test.tsx', 'x.slow.test.ts', 'x.lab.ts'])
+    for (const name of ['x.ts', 'x.test.ts', 'y.test.tsx', 'x.slow.test.ts'])
       writeFileSync(join(root, folder, name), '')
   }
-  expect(findNearbyTests(root, ['src/a/x.ts', 'src/a/x.lab.ts', 'e2e/shell/x.ts'])).toEqual([
+  expect(findNearbyTests(root, ['src/a/x.ts', 'src/a/x.slow.test.ts', 'e2e/shell/x.ts'])).toEqual([
     'src/a/x.test.ts',
     'src/a/y.test.tsx',
   ])

@@ -22,7 +22,7 @@ type Engine = (typeof engines)[number]
  * These files run alone. Traefik has two seconds to stop routing to a task that is shutting down, and can miss
  * that deadline if other jobs saturate the CPU.
  */
-const TIMING_SENSITIVE_FILES = ['src/main/features/apps/traefik.lab.ts', 'src/cli/stack/noDowntime.lab.ts']
+const TIMING_SENSITIVE_FILES = ['e2e/lab/apps/traefik.lab.ts', 'e2e/lab/cli/noDowntime.lab.ts']
 
 interface FileOptions {
   readonly tag?: string
@@ -71,7 +71,7 @@ export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
   ...filesTagged('core')
     .filter((file) => requirementsOf(file, readSource(file)).lab === 'provided')
     .map((file) => fileJob(run, file, { tag: 'core', engine })),
-  fileJob(run, 'src/main/server/rest/workflows.lab.ts', { engine }),
+  fileJob(run, 'e2e/lab/rest/workflows.lab.ts', { engine }),
 ]
 
 /** The tests of actions that can destroy data. */

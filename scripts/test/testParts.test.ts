@@ -15,12 +15,12 @@ test.each([
 })
 
 test.each([
-  ['src/main/features/setup/joinSwarm.lab.ts', [], true],
-  ['src/main/features/setup/joinSwarm.lab.ts', ['apps', 'setup'], true],
-  ['src/main/features/setup/failures.lab.ts', ['setup'], false],
-  ['src/main/features/setup/failures.lab.ts', ['setup/'], true],
-  ['src/main/core/docker/connection/connection.lab.ts', ['connections'], true],
-  ['src/main/server/rest/routes.lab.ts', ['rest'], true],
+  ['e2e/lab/setup/joinSwarm.lab.ts', [], true],
+  ['e2e/lab/setup/joinSwarm.lab.ts', ['apps', 'setup'], true],
+  ['e2e/lab/setup/failures.lab.ts', ['failures'], false],
+  ['e2e/lab/setup/failures.lab.ts', ['failures.lab'], true],
+  ['src/main/features/setup/run/crashDuringSetup.slow.test.ts', ['setup'], true],
+  ['src/main/server/rest/openApi.slow.test.ts', ['rest'], true],
   ['e2e/specs/logs.spec.ts', ['logs'], true],
   ['e2e/specs/logs.spec.ts', ['.lab.ts'], false],
 ])('selects %s by %j: %s', (file, selectors, expected) => {

@@ -4,35 +4,9 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { root } from '../nodeVersion.mjs'
 
-/**
- * Assigns lab tests to parts by path prefix. The first match wins. Other tests belong to the part named after
- * their folder.
- */
-const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
-  ['setup/failures', 'failures'],
-  ['setup/serverLoss', 'failures'],
-  ['apps/traefik', 'traefik'],
-  ['siteChecks/', 'traefik'],
-  ['cluster/raftState/', 'failures'],
-  ['cluster/recovery/', 'failures'],
-  ['nodeConnections/', 'nodes'],
-  ['docker/', 'connections'],
-  ['hosts/', 'connections'],
-  ['transfer/', 'connections'],
-  ['state/', 'services'],
-  ['operations/swarmActions', 'cluster'],
-  ['operations/dataPlacementAfterCrash', 'storage'],
-  ['operations/operations', 'services'],
-  ['operations/', 'nodes'],
-  ['images/', 'stacks'],
-  ['tasks/', 'services'],
-  ['files/', 'storage'],
-  ['compose/', 'stacks'],
-  ['testing/simulation/', 'simulation'],
-]
-
 export const testFiles = (): string[] => [
-  ...filesIn('src', /\.(lab|slow\.test)\.ts$/),
+  ...filesIn('e2e/lab', /\.lab\.ts$/),
+  ...filesIn('src', /\.slow\.test\.ts$/),
   ...filesIn('e2e/specs', /\.spec\.ts$/),
 ]
 
@@ -40,11 +14,9 @@ export const isSpec = (file: string): boolean => file.endsWith('.spec.ts')
 
 export const readSource = (file: string): string => readFileSync(join(root, file), 'utf8')
 
-export function partOf(file: string): string {
-  const path = file.replace(/^(e2e\/specs|src(\/main(\/core|\/features|\/server)?)?)\//, '')
-  const listed = isSpec(file) ? undefined : partsByPrefix.find(([prefix]) => path.startsWith(prefix))
-  return listed?.[1] ?? path.replace(/[/.].*/, '')
-}
+/** A test belongs to the part that is named after its folder. */
+export const partOf = (file: string): string =>
+  file.replace(/^(e2e\/(lab|specs)|src(\/main(\/features|\/server)?|\/testing)?)\//, '').replace(/[/.].*/, '')
 
 /**
  * A selector that contains a dot or a slash matches file paths. Any other selector is a part name. Without
@@ -67,15 +39,15 @@ export const hasTag = (source: string, tag: string): boolean =>
 
 /** These files reach code that only incremental backups use, so they run with both kinds of storage. */
 export const INCREMENTAL_FILES = [
-  'src/main/features/backups/backups.lab.ts',
-  'src/main/features/backups/dumps.lab.ts',
-  'src/main/features/backups/hostFolders.lab.ts',
-  'src/main/features/backups/lostWorker.lab.ts',
-  'src/main/features/backups/restore.lab.ts',
-  'src/main/features/backups/sqlite/sqlite.lab.ts',
-  'src/main/features/backups/standaloneDatabase.lab.ts',
-  'src/main/features/backups/statuses.lab.ts',
-  'src/main/features/clusterRebuild/rebuildHostFolders.lab.ts',
+  'e2e/lab/backups/backups.lab.ts',
+  'e2e/lab/backups/dumps.lab.ts',
+  'e2e/lab/backups/hostFolders.lab.ts',
+  'e2e/lab/backups/lostWorker.lab.ts',
+  'e2e/lab/backups/restore.lab.ts',
+  'e2e/lab/backups/sqlite.lab.ts',
+  'e2e/lab/backups/standaloneDatabase.lab.ts',
+  'e2e/lab/backups/statuses.lab.ts',
+  'e2e/lab/clusterRebuild/rebuildHostFolders.lab.ts',
 ]
 
 export interface Requirements {

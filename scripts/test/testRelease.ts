@@ -19,7 +19,7 @@ const run = new TestRun({ strict: true, packages: vmPackages })
 const jobs = [
   // These files are short but slow, so the usual estimate would start them too late.
   ...[
-    fileJob(run, 'src/cli/stack/projectChanges.lab.ts', { grep: 'through 30 changes' }),
+    fileJob(run, 'e2e/lab/cli/projectChanges.lab.ts', { grep: 'through 30 changes' }),
     ...testFiles().flatMap((file) => (partOf(file) === 'livedIn' ? fileJob(run, file) : [])),
   ].map((job) => ({ ...job, estimatedSeconds: 1800 })),
   ...dataJobs(run),
@@ -27,11 +27,8 @@ const jobs = [
   fileJob(run, 'e2e/specs/firstSwarm.spec.ts'),
   fileJob(run, 'e2e/specs/stacks/composeProject.spec.ts'),
   fileJob(run, 'e2e/specs/stacks/convertProject.spec.ts'),
-  fileJob(run, 'src/main/features/problems/existingSwarm.lab.ts'),
-  vmJob([
-    'src/main/features/storage/shares/shares.vm.ts',
-    'src/main/features/nodes/network/routingMesh.vm.ts',
-  ]),
+  fileJob(run, 'e2e/lab/problems/existingSwarm.lab.ts'),
+  vmJob(['e2e/lab/storage/shares.vm.ts', 'e2e/lab/nodes/routingMesh.vm.ts']),
   packageJob(run),
 ].map((job) => ({ ...job, run: () => job.run().then(failIfSkipped) }))
 
